@@ -81,6 +81,7 @@ FIELDS = {
     "ties": ["lot", "none"],
     "top": [5, 10],
     "votes": [0, 1, 2, 200, 201],
+    "write_ins": [True, False],
 }
 
 
@@ -170,7 +171,7 @@ def is_valid(definition: str) -> bool:
 
 def may_need_version_5(change: dict) -> bool:
     [question] = change["questions"]
-    has_new_field = {"max_per_candidate", "max_yes", "votes"} & set(question)
+    has_new_field = {"max_per_candidate", "max_yes", "votes", "write_ins"} & set(question)
     return bool(has_new_field) or question["method"] in ("cumulative", "yes-no-abstain")
 
 
@@ -198,6 +199,11 @@ def test_both_accept_the_same_definitions(booth: Booth) -> None:
     changes += [
         {"questions": [asked | many | {"max": 2} | votes], "padded": 128, "version": 5}
         for votes in ({}, {"votes": 9}, {"votes": 10}, {"votes": 10, "max_per_candidate": 9})
+    ]
+    written = asked | {"method": "approval", "seats": 2, "write_ins": True}
+    changes += [
+        {"questions": [written | {"min": least, "max": most}], "padded": padded, "version": 5}
+        for least, most, padded in product((1, 5), (1, 2, 5, 6), (128, 192, 256, 320))
     ]
     changes += [{"padded": 64}, {"padded": 130}, {"groups": ["b", "a"]}, {"opens": usual["ends"]}]
     changes += [{"questions": questions[:2]}, {"classes": usual["classes"][::-1]}]

@@ -72,7 +72,7 @@ export async function checkRecord(record, ballot, number, progress = () => {}, s
     findings: reader.findings,
     tracker: ballot && isCounted ? ballot.tracker : "",
     vote: ballot && isCounted ? ballot.vote : null,
-    decisions: ballot && isCounted && review.length ? decisionsFor(review, ballot) : null,
+    decisions: ballot && isCounted && review.length && !reader.findings.length ? decisionsFor(review, ballot) : null,
     evidence,
     listedKey: ballot ? "" : await listedKeyOf(definition, found.board, number),
     paper: paperOf(reader, found.board, number),

@@ -64,6 +64,7 @@ export const TRANSLATIONS = {
   "summary": "Die Wahl",
   "summary.method": "Zählverfahren: {method}. Sitze: {seats}.",
   "summary.votes": "Stimmen je Stimmzettel: {votes}. Für eine Person: höchstens {best}.",
+  "summary.write-ins": "Wählende dürfen weitere Namen eintragen. Die Akte zeigt, was sie schreiben.",
   "summary.max-yes": "Ja-Stimmen je Stimmzettel: höchstens {most}.",
   "summary.period": "Abstimmung",
   "summary.from-to": "Von {from} bis {to}.",

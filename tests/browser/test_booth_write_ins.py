@@ -1,0 +1,230 @@
+"""Write-ins in the booth: names, answers and counts agree with Python's, and the form reads them."""
+
+import json
+import random
+from collections import Counter
+from dataclasses import asdict
+from itertools import product
+from pathlib import Path
+
+import pytest
+from playwright.sync_api import Page, expect
+
+from quorate_counting import Context, Headcount, Question, count, pack
+from quorate_counting.answers import SPOILT, SPOILT_PACKED, check
+from quorate_counting.doubts import Doubts, assess
+from quorate_counting.paper import complete, offered
+from quorate_counting.write_ins import CountInput, list_spellings, recount, with_new_names
+from quorate_counting.written_names import check_name, tidy_name, with_written
+from support.browsers.booth import Booth, serving
+
+pytestmark = pytest.mark.long
+
+BOOTH = Path(__file__).parents[2] / "web/quorate_web/booth"
+ASKED = {"id": "q", "text": "Who?", "choices": ["Ann", "Ben", "Cyn"], "write_ins": True}
+# By code point the last two are ascending, and by UTF-16 they are not.
+SPELLINGS = ["Ann", "ann", "B.EN", "Zoe", "zoe", "Z. Park", "Éva", "éva", "\uff3a", "\U0001f600"]
+SEED = b"lot"
+COUNT = """
+const { countReviewed, withNewNames } = await import("/counting/write_ins.js");
+const people = ([voters, weight]) => ({ voters: BigInt(voters), weight: BigInt(weight) });
+async function judge(question, result, given) {
+  const { undecided, papers, disputed } = await t.assess(withNewNames(question, result), result, {
+    withheld: people(given.withheld), papers: people(given.papers),
+    disputed: people(given.disputed), isPaperDone: given.is_paper_done, disputedMarks: 0n });
+  return [result, Boolean(undecided), papers, disputed];
+}
+return JSON.stringify(await Promise.all(JSON.parse(given.cases).map(async (each) => {
+  const question = t.question(each.question, "q");
+  const profile = each.profile.map(([answer, weight]) => ({ answer, weight: BigInt(weight) }));
+  const context = { entitled: people(each.entitled), voted: people(each.voted),
+    invalid: BigInt(each.doubts.withheld[1]), withdrawn: each.withdrawn };
+  const signed = await t.count(question, profile, given.seed, context);
+  const accepted = new Map(each.accepted);
+  const reviewed = await countReviewed(question, profile, given.seed, context, accepted);
+  return [
+    await judge(question, signed, each.doubts),
+    reviewed && (await judge(question, reviewed, each.doubts)),
+  ];
+})));
+"""
+SHOW_FORM = """async (question) => {
+  const { loadCatalogues } = await import("/ui/i18n.js");
+  const { questionFieldset } = await import("/form/question.js");
+  const { readVote } = await import("/form/answers.js");
+  await loadCatalogues();
+  const form = document.createElement("form");
+  form.append(questionFieldset(question, 0, 1, { order: [0, 1, 2], withdrawn: [] }));
+  document.body.replaceChildren(form);
+  globalThis.read = () => {
+    const { vote, errors } = readVote([question], new FormData(form), [[]]);
+    return errors[0]?.code ?? vote[0];
+  };
+}"""
+
+
+@pytest.fixture(scope="module")
+def page(chromium):
+    with serving(BOOTH) as address, chromium.new_page(bypass_csp=True) as page:
+        page.goto(f"{address}/blank")
+        yield page
+
+
+def test_names_are_tidied_and_checked_as_in_python(booth: Booth) -> None:
+    characters = [*range(0x100), 0x1680, 0x180E, *range(0x2000, 0x2070), 0x3000, 0xD800, 0xFEFF]
+    texts = [f"{letter}e{letter}\u0301 {letter} b{letter}" for letter in map(chr, characters)]
+    texts += ["", *(letter * size for letter in 'x"\\é' for size in (50, 51, 100, 101))]
+    found = booth.run(
+        """const { isWrittenName, tidyName } = await import("/formats/written_names.js");
+        return JSON.parse(given.texts).map((text) => [tidyName(text), isWrittenName(text)]);""",
+        texts=json.dumps(texts),
+    )
+    assert found == [[tidy_name(text), not check_name(text)] for text in texts]
+
+
+def test_answers_are_checked_and_completed_as_in_python(booth: Booth) -> None:
+    variants = [
+        {},
+        {"write_ins": False, "seats": 2},
+        {"seats": 2, "min": 2, "blank": False},
+        {"seats": 2, "min": 4, "method": "approval"},
+    ]
+    questions = [Question.from_json(ASKED | variant) for variant in variants]
+    entries = [0, 2, 3, " Zoe", *SPELLINGS[-2:]]
+    answers = [answer for size in range(4) for answer in product(entries, repeat=size)]
+    cases = list(product(questions, [[], [1, 2], [0, 1, 2]]))
+    found = booth.run(
+        """const { complete, offered } = await import("/form/offer.js");
+        const [cases, answers] = JSON.parse(given.all);
+        return JSON.stringify(cases.map(([question, withdrawn]) => answers.map((answer) =>
+          t.isAnswer(offered(question, withdrawn), answer) && complete(question, answer, withdrawn),
+        )));""",
+        all=json.dumps([[(question.as_json(), gone) for question, gone in cases], answers]),
+    )
+    for (question, withdrawn), completions in zip(cases, json.loads(found), strict=True):
+        shown = offered(question, withdrawn)
+        for answer, completion in zip(answers, completions, strict=True):
+            expected = not check(shown, answer) and list(complete(question, answer, withdrawn))
+            assert completion == expected, (question, withdrawn, answer)
+
+
+def random_question(rng: random.Random) -> Question:
+    base = rng.choice(["yes+no", "yes+no+invalid", "ballots", "entitled"])
+    fields = ASKED | {
+        "choices": ASKED["choices"][: rng.randint(1, 3)],
+        "method": rng.choice(["plurality", "approval"]),
+        "seats": rng.randint(1, 3),
+        "ties": rng.choice(["lot", "lot", "none", "ballot-order", "reverse-ballot-order"]),
+    }
+    options = {
+        "majority": {"more_than": "1/2", "of": base},
+        "none_of_the_above": True,
+        "quorum": {"at_least": "3/4"},
+    }
+    chosen_options = {name: value for name, value in options.items() if rng.random() < 0.3}
+    return Question.from_json(fields | chosen_options)
+
+
+def random_answer(rng: random.Random, question: Question, write_in_chance: float):
+    if rng.random() < 0.05:
+        return SPOILT
+    name_count = rng.randint(1, question.max_write_ins) if rng.random() < write_in_chance else 0
+    room = min(question.max - name_count, len(question.choices))
+    chosen = rng.sample(range(len(question.choices)), rng.randint(0, room))
+    return with_written(chosen, rng.sample(SPELLINGS, name_count))
+
+
+def judged(question: Question, result, doubts: Doubts) -> list[object]:
+    shown, disputes = assess(with_new_names(question, result), result, doubts, weighted=True)
+    is_undecided = shown.decision == "undecided"
+    papers = shown.papers.could_change
+    return [result.as_json(question), is_undecided, papers, disputes.could_change]
+
+
+def random_case(rng: random.Random):
+    """Return a count's input for the browser, and Python's results before and after a review."""
+    question = random_question(rng)
+    write_in_chance = rng.choice([0.1, 0.7])
+    profile = Counter({(SPELLINGS[3],): 1})
+    weights = rng.choice([[1], [1, 2, 30], [2**60]])
+    for _ in range(rng.choice([2, 6, 20])):
+        profile[random_answer(rng, question, write_in_chance)] += rng.choice(weights)
+    withheld = rng.choice([0, 0, 0, 1])
+    doubts = Doubts(
+        withheld=Headcount(withheld, withheld),
+        papers=Headcount(1, 2),
+        is_paper_done=rng.random() < 0.7,
+        disputed=Headcount(1, 1),
+    )
+    voted = Headcount(len(profile) + withheld, profile.total() + withheld)
+    entitled = Headcount(voted.voters + 2, voted.weight + 3)
+    withdrawn = [choice for choice in question.candidates if rng.random() < 0.1]
+    given = {"entitled": entitled, "voted": voted, "withdrawn": withdrawn}
+    context = Context(weighted=True, invalid=withheld, **given)
+    packed = {
+        SPOILT_PACKED if answer == SPOILT else pack(question, answer): weight
+        for answer, weight in profile.items()
+    }
+
+    names = [*question.choices, "Zoe Park", "Éva", "éva", rng.choice(["Max", "zoe-park", "Max "])]
+    spellings = [*list_spellings(question, packed), *(["Nobody"] if rng.random() < 0.03 else [])]
+    accepted = {spelling: rng.choice(names) for spelling in spellings if rng.random() < 0.8}
+    try:
+        result = recount(CountInput(question, packed, SEED, context), accepted)
+    except ValueError:
+        reviewed = None
+    else:
+        reviewed = judged(question, result, doubts)
+    case = {
+        "question": question.as_json(),
+        "profile": [(answer, str(weight)) for answer, weight in profile.items()],
+        "entitled": list(map(str, entitled)),
+        "voted": list(map(str, voted)),
+        "withdrawn": withdrawn,
+        "doubts": asdict(doubts),
+        "accepted": list(accepted.items()),
+    }
+    return case, [judged(question, count(question, packed, SEED, context), doubts), reviewed]
+
+
+@pytest.mark.parametrize("size", [120, pytest.param(3000, marks=pytest.mark.extended)])
+def test_counts_reviews_and_doubts_are_those_of_python(booth: Booth, size: int) -> None:
+    rng = random.Random(size)  # noqa: S311 - repeatable cases
+    pairs = [random_case(rng) for _ in range(size)]
+    found = booth.run(COUNT, cases=json.dumps([case for case, _ in pairs]), seed=SEED)
+    for (case, expected), results in zip(pairs, json.loads(found), strict=True):
+        assert results == expected, json.dumps(case)
+    assert {reviewed is None for _, (_, reviewed) in pairs} == {True, False}
+
+
+def test_a_written_name_never_silently_overrules_a_tick(page: Page) -> None:
+    page.evaluate(SHOW_FORM, Question.from_json(ASKED).as_json())
+    field = page.get_by_label("Another person's name")
+    expect(field).to_have_accessible_description(
+        "The election's record shows what you write, together with your other answers."
+    )
+    page.get_by_label("Somebody else").check()
+    assert page.evaluate("read()") == "answer-name-missing"
+    page.get_by_label("Ann").check()
+    field.fill(" Zoe\u200b  Park ")
+    expect(page.get_by_label("Somebody else")).to_be_checked()
+    assert page.evaluate("read()") == ["Zoe Park"]
+    for other in ("Ann", "No answer"):
+        page.get_by_label(other).check()
+        assert page.evaluate("read()") == "answer-name-too"
+    field.fill("é" * 51)
+    assert page.evaluate("read()") == "answer-name-long"
+
+
+def test_each_written_name_uses_a_choice_and_reveals_the_next_field(page: Page) -> None:
+    page.evaluate(SHOW_FORM, Question.from_json(ASKED | {"seats": 2}).as_json())
+    fields = page.get_by_role("textbox")
+    expect(fields).to_have_count(1)
+    page.get_by_label("Cyn").check()
+    fields.first.fill("Zoe")
+    fields.nth(1).fill("Zoe ")
+    assert page.evaluate("read()") == [2, "Zoe"]
+    fields.nth(1).fill("Max")
+    assert page.evaluate("read()") == "answer-between"
+    page.get_by_label("Cyn").uncheck()
+    assert page.evaluate("read()") == ["Max", "Zoe"]
