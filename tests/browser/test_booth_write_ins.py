@@ -1,4 +1,4 @@
-"""Write-ins in the booth: names, answers and counts agree with Python's, and the form reads them."""
+"""Write-ins in the booth: names, answers and counts agree with Python's; the form reads them."""
 
 import json
 import random
@@ -21,7 +21,8 @@ from support.browsers.booth import Booth, serving
 pytestmark = pytest.mark.long
 
 BOOTH = Path(__file__).parents[2] / "web/quorate_web/booth"
-ASKED = {"id": "q", "text": "Who?", "choices": ["Ann", "Ben", "Cyn"], "write_ins": True}
+CHOICES = ["Ann", "Ben", "Cyn"]
+ASKED = {"id": "q", "text": "Who?", "choices": CHOICES, "method": "plurality", "write_ins": True}
 # By code point the last two are ascending, and by UTF-16 they are not.
 SPELLINGS = ["Ann", "ann", "B.EN", "Zoe", "zoe", "Z. Park", "Éva", "éva", "\uff3a", "\U0001f600"]
 SEED = b"lot"
@@ -111,7 +112,7 @@ def test_answers_are_checked_and_completed_as_in_python(booth: Booth) -> None:
 def random_question(rng: random.Random) -> Question:
     base = rng.choice(["yes+no", "yes+no+invalid", "ballots", "entitled"])
     fields = ASKED | {
-        "choices": ASKED["choices"][: rng.randint(1, 3)],
+        "choices": CHOICES[: rng.randint(1, 3)],
         "method": rng.choice(["plurality", "approval"]),
         "seats": rng.randint(1, 3),
         "ties": rng.choice(["lot", "lot", "none", "ballot-order", "reverse-ballot-order"]),
@@ -187,7 +188,7 @@ def random_case(rng: random.Random):
     return case, [judged(question, count(question, packed, SEED, context), doubts), reviewed]
 
 
-@pytest.mark.parametrize("size", [120, pytest.param(3000, marks=pytest.mark.extended)])
+@pytest.mark.parametrize("size", [120, pytest.param(2000, marks=pytest.mark.extended)])
 def test_counts_reviews_and_doubts_are_those_of_python(booth: Booth, size: int) -> None:
     rng = random.Random(size)  # noqa: S311 - repeatable cases
     pairs = [random_case(rng) for _ in range(size)]

@@ -80,7 +80,8 @@ def test_answers_are_checked_and_completed_as_in_python(booth: Booth) -> None:
 
 
 def test_the_instructions_are_those_of_the_ordinary_ballot(booth: Booth) -> None:
-    written = [Question.from_json(ASKED | {"write_ins": True, "seats": seats}) for seats in (1, 4)]
+    fields = ASKED | {"method": "plurality", "write_ins": True}
+    written = [Question.from_json(fields | {"seats": seats}) for seats in (1, 4)]
     cases = list(product([*QUESTIONS, *written], WITHDRAWALS))
     found = booth.run(
         """await (await import("/ui/i18n.js")).loadCatalogues();

@@ -92,22 +92,23 @@ export function countWithLot(question, profile, places, context) {
   const given = profile.filter(({ answer }) => answer === SPOILT || answer.length);
   /** @type {Profile} */
   const standing = [];
-  let valid = 0n;
+  let onlyWritten = 0n;
   for (const { answer, weight } of given) {
     if (answer === SPOILT) continue;
     const { chosen, names } = splitAnswer(answer);
     const translated = slate.translate(chosen);
     if (translated.length) standing.push({ answer: translated, weight });
-    if (translated.length || names.length) valid += weight; // a written name counts for nobody yet
+    else if (names.length) onlyWritten += weight;
   }
   const counted = slate.restore({
     ...emptyResult(slate.originals.length),
     blank: total(profile) - total(given),
-    valid,
-    void: total(given) - valid,
+    valid: total(standing),
+    void: total(given) - total(standing) - onlyWritten,
     write_ins: question.write_ins ? totalWriteIns(profile) : undefined,
     ...(standing.length && COUNTERS.get(question.method)(slate.question, standing, lotFor(slate.originals))),
   });
+  counted.valid += onlyWritten; // although their names count for nobody yet
   return canonicalResult(question, decide(question, counted, lotFor([...places.keys()]), context));
 }
 
