@@ -31,6 +31,7 @@ from quorate_counting.questions import Question
 from quorate_counting.result import Result
 from quorate_counting.slate import Slate
 from quorate_counting.written_names import split_answer
+from quorate_office.accepted_names import accepted_names
 from quorate_office.i18n import SOURCE_LANGUAGE, format_time, translations
 from quorate_office.paper_tellers import tellers_of
 from quorate_office.refusal import require_reviewed
@@ -156,21 +157,17 @@ def _ballots_title(publication: Publication, question: Question, result: Result)
 
 def _accepted_spellings(client: Client, name: str, record: Record | None) -> Accepted:
     """Return the review of write-ins: from a sealed `record`, or else from the audit log."""
-    if record is not None:
-        election_hash = to_base64(record.definition.e)
-        reviews = [
-            row.payload
-            for row in record.actions
-            if row.what == "write-ins" and row.payload.get("election") == election_hash
-        ]
+    accepted: Accepted = {}
+    if record is None:
+        accepted = accepted_names(client.read_audit_log(), name)
     else:
-        rows = client.read_audit_log().actions
-        reviews = [
-            row.object for row in rows if row.what == "write-ins" and row.object.get("name") == name
-        ]
-    if not reviews:
+        election_hash = to_base64(record.definition.e)
+        for row in record.actions:
+            if row.what == "write-ins" and row.payload.get("election") == election_hash:
+                accepted = accepted_in(read_review(FieldReader(row.payload)))
+    if not accepted:
         raise LocalError(f"{name}: this node does not have the review of write-ins yet; try again")
-    return accepted_in(read_review(FieldReader(dict(reviews[-1]))))
+    return accepted
 
 
 def _with_accepted_names(question: Question, answer: Answer, accepted: Mapping[str, str]) -> Answer:
