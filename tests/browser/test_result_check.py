@@ -40,9 +40,10 @@ key_holder = "officer"
 {terms}
 
 [[questions]]
-text = "Shall the fee rise to 60 euros?"
-method = "motion"
+{question}
 """
+FEE = 'text = "Shall the fee rise to 60 euros?"\nmethod = "motion"'
+CHAIR = 'id = "chair"\ntext = "Who?"\nchoices = ["Ann"]\nwrite_ins = true'
 
 
 def replacing(*given, **more):
@@ -69,18 +70,20 @@ class Club:
         rows = (f"Member {n},members,m{n}@example.org,{2 - n // 4}\n" for n in range(8))
         import_club("name,group,email,weight\n" + "".join(rows))
 
-    def invite(self, name, terms=DESK):
-        Path(f"{name}.toml").write_text(FILE.format(name=name, terms=terms))
+    def invite(self, name, terms=DESK, question=FEE):
+        Path(f"{name}.toml").write_text(FILE.format(name=name, terms=terms, question=question))
         self.run("election", "announce", f"{name}.toml", "--yes")
         self.run("mail", "invite", name, "--yes")
 
     def link(self, member):
         return re.search(r"http\S+", text_of(self.server.to(f"m{member}@example.org")[-1]))[0]
 
-    def vote(self, member, choice):
+    def vote(self, member, choice, written=""):
         window = Window(self.chromium, "", viewport=SMALL)
         page = window.open(self.link(member))
         page.get_by_label(choice, exact=True).check()
+        if written:
+            page.get_by_label("Another person's name").fill(written)
         for button in ("Check my ballot", "Cast my ballot"):
             page.get_by_role("button", name=button).click()
         page.get_by_role("heading", name="Your ballot is cast").wait_for()
@@ -285,6 +288,71 @@ def test_a_dishonest_key_holder_is_caught_by_the_voter(club, monkeypatch, cheat,
         page.get_by_role("button", name="Save the evidence").click()
     assert json.loads(saved.value.path().read_bytes())["kind"] == "layer"
     expect(cheated.open(invitation).locator(".problem h3")).to_be_in_viewport()
+
+
+@pytest.mark.extended
+def test_a_voter_who_writes_a_name_learns_how_it_counts(club):
+    def ask(page):
+        says(page, COUNTED)
+        assert "“" not in page.locator(".vote-check").text_content()
+        page.get_by_text("Did you write in a name?").click()
+        return page.locator(".vote-check")
+
+    club.invite("chair", question=CHAIR)
+    spellings = ["Zoë Park", "park, zoe", "<b>Nobody"]
+    writers = [club.vote(member, "Somebody else", name) for member, name in enumerate(spellings)]
+    loyal = club.vote(3, "Ann")
+    club.run("election", "close", "chair", "--yes")
+    office = club.council.office
+    office(lambda client: open_and_publish(client, Path(), "chair", "", never_opened=False))
+    page = writers[1].open(club.link(1))
+    page.get_by_role("link", name="See the result").click()
+    expect(page.locator(".outcome")).to_have_text("No decision")
+    says(page, COUNTED)
+    unreviewed = page.url
+
+    accepted = {"chair": dict.fromkeys(spellings[:2], "Zoë Park")}
+    office(lambda client: client.review_write_ins("chair", accepted))
+    eventually(lambda: "Zoë Park" in page.request.get(unreviewed).text(), "the site has the review")
+    page.reload()
+    expect(ask(page)).to_contain_text("“park, zoe” counts for Zoë Park.")
+    assert not barriers(page, "check/written", "phone")
+    for member, window, text in (
+        (2, writers[2], "“<b>Nobody” was declared"),
+        (3, loyal, "no name"),
+    ):
+        window.open(club.link(member)).get_by_role("link", name="See the result").click()
+        window.page.locator(".outcome").wait_for()
+        expect(ask(window.page)).to_contain_text(text)
+
+    def rename(route):
+        true = route.fetch()
+        route.fulfill(response=true, body=true.text().replace(" Park", " Lee"))
+
+    page.route("**/result?*", rename)
+    page.reload()
+    says(page, "not the one that the published ballots give", alarm=True)
+    page.get_by_role("link", name="Verify this election").click()
+    main = page.locator("main")
+    expect(main).to_contain_text("after the review: Zoë Park 2.Void write-in votes: 1.")
+    expect(main).to_contain_text("Zoë Park wins")
+    assert "Nobody" not in page.locator(".answer").inner_text()
+    assert not barriers(page, "check/verify-write-ins", "phone")
+
+
+@pytest.mark.extended
+def test_a_changed_written_name_is_caught_by_its_voter(club, monkeypatch):
+    def renaming(*given, **more):
+        opened = open_layer(*given, **more)
+        entries = tuple(entry.replace(b'["Zoe"]', b'["Max"]') for entry in opened.entries)
+        return opened._replace(entries=entries)
+
+    club.invite("renamed", question=CHAIR)
+    invitation, cheated = club.link(0), club.vote(0, "Somebody else", "Zoe")
+    monkeypatch.setattr(decrypt, "open_layer", renaming)
+    club.run("election", "close", "renamed", "--yes")
+    club.council.office(lambda of: open_and_publish(of, Path(), "renamed", "", never_opened=False))
+    expect(cheated.open(invitation).locator(".problem")).to_contain_text("your vote is missing")
 
 
 @pytest.mark.extended

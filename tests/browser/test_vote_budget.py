@@ -140,8 +140,10 @@ def test_a_yes_vote_beyond_the_limit_is_refused(page: Page) -> None:
 
 @pytest.mark.cluster
 @pytest.mark.extended
-def test_a_voter_corrects_and_casts_a_secret_ballot_with_both(council, chromium, tmp_path) -> None:
-    questions = [Question.from_json(CUMULATIVE), Question.from_json(LIMITED)]
+def test_a_voter_corrects_and_casts_a_secret_ballot_with_all(council, chromium, tmp_path) -> None:
+    written = ASKED | {"method": "plurality", "write_ins": True}
+    asked = [CUMULATIVE, LIMITED, written | {"id": "chair"}, written | {"id": "jury", "seats": 3}]
+    questions = [Question.from_json(fields) for fields in asked]
     terms = {"questions": questions, "seconds": 3600}
     e = council.office(lambda client: hold(client, "Board", {}, {}, **terms).definition.e)
     name, code = next(iter(council.codes.items()))
@@ -153,6 +155,9 @@ def test_a_voter_corrects_and_casts_a_secret_ballot_with_both(council, chromium,
     page.get_by_role("spinbutton", name="Ann").fill("2")
     for choice in (0, 1):
         page.check(f"[name='q1.{choice}'][value='2']")
+    page.locator("[name='q2.w']").fill("Zoë <b>Park")
+    for field, name in zip(page.locator("[name='q3.w']").all(), ("cyn", "Max"), strict=False):
+        field.fill(name)
     voter.press("Check my ballot")
     voter.sees("You gave 4 votes. Give at most 3.")
     voter.sees("You voted yes 2 times.")
@@ -167,10 +172,12 @@ def test_a_voter_corrects_and_casts_a_secret_ballot_with_both(council, chromium,
     voter.choose_language("English")
     voter.press("Check my ballot")
     voter.sees("Ben: 2Unused votes: 1 of 3")
+    voter.sees("Zoë <b>Park written in")
+    voter.sees("Cyn is already on the ballot.")
     assert not barriers(page, "review of cumulative votes")
     voter.press("Cast my ballot")
     voter.sees("Your ballot is cast")
     saved = BallotFile.read(voter.save_ballot(tmp_path / "ballot").read_bytes())
-    assert saved.answers == ([0, 2, 0], [2, 0, -1])
+    assert saved.answers == ([0, 2, 0], [2, 0, -1], ["Zoë <b>Park"], ["Max", "cyn"])
     assert not voter.complaints
     page.context.close()

@@ -6,7 +6,7 @@ import { Unavailable, download } from "../api/http.js";
 import { runInWorker } from "../audit/worker_client.js";
 import { unreviewedVotes } from "../counting/doubts.js";
 import { winnersOf } from "../counting/margins.js";
-import { sum } from "../counting/seats.js";
+import { sortByAmount, sum } from "../counting/seats.js";
 import { withNewNames } from "../counting/write_ins.js";
 import { CodedError } from "../errors.js";
 import { choiceName } from "../form/rules.js";
@@ -227,11 +227,12 @@ function resultSection({ assessments, castingVotes, definition, doubts }, result
 function writeInLines(question, { votes, moved }, unit) {
   if (!moved) return make("p", {}, live(() => _("Write-in votes that are not reviewed: {}.", share(unit, BigInt(votes)))));
   const gains = moved.map(BigInt);
-  const gainers = [...gains.keys()].filter((choice) => gains[choice]);
+  const gainers = sortByAmount(gains, [...gains.keys()].filter((choice) => gains[choice]));
+  const voided = BigInt(votes) - sum(gains);
   const listGains = () => gainers.map((choice) => `${choiceName(question, choice)} ${share(unit, gains[choice])}`).join(", ");
   return [
     gainers.length > 0 && make("p", {}, withName(({ name }) => _("Write-in votes counted after the review: {}.", name), listGains)),
-    make("p", {}, live(() => _("Void write-in votes: {}.", share(unit, BigInt(votes) - sum(gains))))),
+    voided > 0n && make("p", {}, live(() => _("Void write-in votes: {}.", share(unit, voided)))),
   ];
 }
 
