@@ -1,11 +1,13 @@
-"""Cumulative votes and a limit on yes votes on a phone: an ordinary ballot, and a proxy's."""
+"""Cumulative votes, a limit on yes votes and write-ins on a phone, also for a proxy."""
 
 import re
+from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime, timedelta
 
 import pytest
 from playwright.sync_api import expect
 
+from quorate_client import Client
 from support.clubs.electorates import USUAL
 from support.pages.accessibility import barriers
 from support.pages.campus import Campus
@@ -29,6 +31,11 @@ text = "Who shall audit the accounts?"
 method = "yes-no-abstain"
 choices = ["Dan", "Eve"]
 max_yes = 1
+
+[[questions]]
+text = "Who shall chair?"
+choices = ["Fay"]
+write_ins = true
 """
 COMMON = f'title = "Owners"\ngroups = ["members"]\nweighted = true\n{USUAL}\n'
 ENDS = (datetime.now(UTC) + timedelta(days=2)).isoformat(timespec="seconds")
@@ -42,7 +49,7 @@ def house(tmp_path_factory):
         folder = campus.start().folder / "desk1"
         (folder / "members.csv").write_text(MEMBERS)
         (folder / "board.toml").write_text(ELECTION + QUESTIONS)
-        (folder / "agm.toml").write_text(MEETING + QUESTIONS)
+        (folder / "agm.toml").write_text(f"{MEETING}{QUESTIONS}roll_call = true\n")
         campus.run("roll import members.csv --codes letters.csv --yes")
         sender = f"--from vote@house.example --smtp {campus.mail.url} --rate 0"
         campus.run(f"organisation set --name House --contact Olga --url {campus.site} {sender}")
@@ -64,6 +71,13 @@ def votes_for(part, name):
     return part.get_by_role("spinbutton", name=name)
 
 
+def accept_every_spelling(house, election, name):
+    with Client(house.cluster.folder) as client:
+        rows = client.list_write_ins(election)
+        accepted = {rows[0].question_id: {row.spelling: name for row in rows}}
+        client.review_write_ins(election, accepted)
+
+
 def test_ordinary_ballot_counts_down_and_keeps_what_was_typed(chromium, house):
     house.run("election draft board.toml")
     house.run("election announce board --yes")
@@ -81,12 +95,19 @@ def test_ordinary_ballot_counts_down_and_keeps_what_was_typed(chromium, house):
     page.get_by_role("button", name="One vote fewer: Cyn").click()
     page.get_by_role("group", name="Dan").get_by_label("Yes").check()
     expect(page.get_by_text("Yes votes left: 0 of 1")).to_be_visible()
+    page.get_by_label("Fay").check()
+    page.get_by_label("Another person's name").fill("<b>Zoe</b>")
+    expect(page.get_by_label("Somebody else")).to_be_checked()
+    assert not barriers(page, "limits/filled", "phone")
     press(page, "Check my ballot")
     expect(page.locator(".answer").first).to_contain_text("Unused votes: 1 of 4")
+    expect(page.locator(".answer").last).to_contain_text("<b>Zoe</b> written in")
     assert not barriers(page, "limits/review", "phone")
     press(page, "Cast my ballot")
     house.run("election close board --yes")
-    assert re.search(r"Ann\s+4\b", house.run("election result board"))
+    result = house.run("election result board")
+    assert re.search(r"Ann\s+4\b", result)
+    assert re.search(r"Write-ins \(not reviewed\)\s+2\b", result)
 
 
 def test_holder_casts_the_votes_that_an_absent_member_spread(chromium, house):
@@ -97,6 +118,7 @@ def test_holder_casts_the_votes_that_an_absent_member_spread(chromium, house):
     votes_for(hal, "Ben").fill("2")
     hal.get_by_role("button", name="One vote more: Ben").click()
     expect(hal.get_by_text("Votes left: 1 of 4")).to_be_visible()
+    hal.get_by_label("Another person's name").fill("z. park")
     assert not barriers(hal, "limits/proxy-form", "phone")
     press(hal, "Send the request")
     expect(hal.locator("main")).to_contain_text("Ben (3)")
@@ -121,3 +143,32 @@ def test_holder_casts_the_votes_that_an_absent_member_spread(chromium, house):
     house.run("meeting close agm --yes")
     expect(ada.locator(".chart .amount").first).to_have_text("15")
     assert not barriers(ada, "limits/result", "phone")
+    elect_a_write_in(house, ada)
+
+
+def elect_a_write_in(house, ada):
+    """Hold the roll call, in which Ada writes a name and casts the one that Hal wrote."""
+    for_hal = ada.locator(".ballot.proxy")
+    own = ada.locator(".ballot:not(.proxy)")
+    house.run("meeting open agm agm-3")
+    expect(for_hal.get_by_label("Another person's name")).to_have_value("z. park")
+    ada.get_by_role("button", name="Cast as instructed").click()
+    expect(for_hal.locator(".cast.done")).to_be_visible()
+    own.get_by_label("Another person's name").fill("ZOE")
+    own.get_by_label("Another person's name").press("Enter")  # which must not cast it
+    own.get_by_label("Another person's name").fill("Zoe Park")
+    own.get_by_role("button", name="Cast my ballot").click()
+    expect(own.locator(".cast.done")).to_be_visible()
+    house.run("meeting close agm --yes")
+    expect(ada.locator(".headline")).to_contain_text("Write-in votes could change the outcome.")
+    assert not barriers(ada, "limits/undecided", "phone")
+
+    with ThreadPoolExecutor() as pool:  # Playwright's event loop runs in this thread
+        pool.submit(accept_every_spelling, house, "agm-3", "Zoe Park").result()
+    expect(ada.locator(".winners")).to_have_text("Zoe Park")
+    assert not barriers(ada, "limits/written-in", "phone")
+    house.run("meeting minutes agm --output minutes.html")
+    minutes = (house.folder / "desk1/minutes.html").read_text()
+    assert "Zoe Park" in minutes
+    assert "z. park" not in minutes
+    assert "Write-in (" not in minutes
