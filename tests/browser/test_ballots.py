@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
+from quorate_counting import Question
 from quorate_proto.signing.encoding import digest, to_base64, to_json
 from quorate_record.crypto.onion import LayerInput, open_layer
 from quorate_record.crypto.trustee_keys import derive_keys
@@ -139,6 +140,36 @@ def test_an_answer_that_would_not_count_is_not_sealed(booth: Booth, vote: list[o
     with pytest.raises(BoothError) as caught:
         booth.run(f"{MAKE} return null;", **made_by("ada", vote=vote))
     assert caught.value.code == "vote-invalid"
+
+
+def test_a_written_name_changes_no_length_and_survives_in_the_file(booth: Booth) -> None:
+    asked = {"id": "q", "text": "?", "choices": ["A"], "method": "plurality", "write_ins": True}
+    definition = replace(DEFINITION, questions=(Question.from_json(asked),), padded=192)
+    answers = [[], [0], ['Zoë "Z" \\ \U0001f600'], ["é" * 50]]
+    made = booth.run(
+        f"""{READ} {KEYS}
+        const {{ openBallotStore }} = await import("/voter/ballot_store.js");
+        const store = await openBallotStore(given.code, definition);
+        const voter = {{ definition, number: 1, weight: 1, signer: keys.ballot }};
+        const made = [];
+        for (const answer of given.answers) {{
+          const ballot = await t.makeBallot({{ ...voter, vote: [answer] }});
+          await store.save(ballot);
+          const lengths = [ballot.cast.length, Object.values(localStorage).join("").length];
+          const hasBackupCode = await t.backupCodeOf(ballot).then(() => true, () => false);
+          made.push([await t.writeBallotFile(await store.load()), lengths, hasBackupCode]);
+        }}
+        store.remove();
+        return made;""",
+        definition=definition.written,
+        code=CODE,
+        name="ada",
+        answers=answers,
+    )
+    files, lengths, has_backup_code = zip(*made, strict=True)
+    assert [BallotFile.read(file).answers[0] for file in files] == answers
+    assert len(set(map(tuple, lengths))) == 1
+    assert has_backup_code == (True, True, False, False)
 
 
 def test_a_ballot_is_made_again_from_its_slip_and_from_no_other(booth: Booth) -> None:

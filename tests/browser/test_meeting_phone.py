@@ -227,6 +227,42 @@ def test_a_holder_spreads_secret_votes_for_all_and_finds_them_in_the_count(
 
 
 @pytest.mark.extended
+def test_a_phone_casts_a_written_name_in_secret_and_checks_its_review(
+    chromium: Browser, site: Council, tmp_path: Path
+) -> None:
+    meeting, (holder, *away) = Assembly(site), (site.someone() for _ in range(3))
+    charter = site.office(lambda client: secret.prepare(client, tmp_path, meeting.name))
+    meeting.admit(holder, site.someone(), site.someone())
+    for member in away:
+        meeting.give_proxy(member, holder)
+    window = Window(chromium, holder.site_url)
+    page = window.page
+    follow_link(page, meeting, holder, charter.fingerprint.replace("-", ""))
+    asked = {"id": "chair", "text": "Who?", "choices": ["Ann"], "method": "plurality"}
+    vote = meeting.prepare(Question.from_json(asked | {"write_ins": True}), secret=True)
+    assert site.office(lambda client: secret.open_secret_vote(client, tmp_path, meeting.name, vote))
+
+    page.locator(".all-ballots").get_by_label("Another person's name").fill("zoe park")
+    assert not barriers(page, "meeting-secret-write-in", "phone")
+    page.get_by_role("button", name="Cast for all").click()
+    expect(page.get_by_text("cast: 3 of 3")).to_be_visible()
+    assert "zoe" not in " ".join(request.post_data or "" for request in window.sent)
+
+    def is_counted() -> bool:
+        site.office(lambda client: secret.advance_secret_vote(client, tmp_path, meeting.name, vote))
+        return page.get_by_text("No decision").first.is_visible()
+
+    site.close(vote)
+    eventually(is_counted, "the phone shows the signed result")
+    site.office(lambda client: client.review_write_ins(vote, {"chair": {"zoe park": "Zoe Park"}}))
+    expect(page.locator(".winners li")).to_have_text(["Zoe Park"])
+    page.get_by_text("Did you write in a name?").click()
+    expect(page.locator(".vote-check")).to_contain_text("“zoe park” counts for Zoe Park.")
+    assert not window.complaints
+    window.context.close()
+
+
+@pytest.mark.extended
 @pytest.mark.parametrize("lacks", ["Array.prototype.findLast", "SubtleCrypto.prototype.encrypt"])
 def test_a_browser_that_cannot_seal_is_told_so_at_check_in(
     chromium: Browser, site: Council, tmp_path: Path, lacks: str

@@ -6,9 +6,11 @@ from pathlib import Path
 
 import pytest
 
-from quorate_counting import Headcount
+from quorate_counting import Context, Headcount, Question, count, pack
+from quorate_counting.doubts import Doubts
 from quorate_counting.publishing.export import page_environment
 from quorate_counting.publishing.sections import sections
+from quorate_counting.write_ins import CountInput, recount
 from quorate_office.i18n import LANGUAGES, translations
 from support.browsers.booth import serving
 from support.samples.double_majority import ABSTAIN, NO, YES, count_both, motion
@@ -41,6 +43,18 @@ def both_majorities(unit):
     return in_shares((question, count_both(question, ballots, Headcount(6, 2_000_000))), unit)
 
 
+def written_in(*, is_reviewed):
+    """Return a result with Ann and thirty written names, of which the last has the most votes."""
+    fields = {"id": "q", "text": "?", "choices": ["Ann"], "method": "plurality", "write_ins": True}
+    question = Question.from_json(fields)
+    names = [f"<i>Name {number}" for number in range(30)]
+    profile = {pack(question, [name]): votes for votes, name in enumerate(names, 1)}
+    count_input = CountInput(question, profile | {pack(question, [0]): 3}, b"", Context())
+    accepted = {name: name for name in names[1:]}
+    result = recount(count_input, accepted) if is_reviewed else count(*count_input)
+    return published((question, result)).doubting(Doubts())
+
+
 ODD_NAMES = ["A\u202eB", "<b>1\n2", "\\u0041  é"]
 PUBLICATIONS = {name: published(example) for name, example in EXAMPLES.items()} | {
     "all at once": published(*EXAMPLES.values()),
@@ -48,6 +62,9 @@ PUBLICATIONS = {name: published(example) for name, example in EXAMPLES.items()} 
     "undecided": published(EXAMPLES["withdrawn"]).withholding(Headcount(90, 90)),
     "no abstention": published(counted("motion", {"0": 2, "1": 1}, choices=["Aye", "Nay"])),
     "odd names": published(counted("plurality", {"0": 2, "1": 1}, choices=ODD_NAMES)),
+    "cumulative": published(counted("cumulative", {"1110": 7, "0003": 3}, seats=3)),
+    "unreviewed": written_in(is_reviewed=False),
+    "reviewed": written_in(is_reviewed=True),
     "decimal shares": both_majorities("0.01"),
     "fractions": both_majorities("1/10000"),
     "transferred shares": in_shares(EXAMPLES["meek"], "0.1"),
@@ -107,6 +124,7 @@ def test_every_true_picture_is_believed(page, language):
         ("quorum", ">Ann<", ">Ben<"),
         ("quorum", '<li data-choice="1">', '<li class="winner" data-choice="1">'),
         ("quorum", '<li data-choice="1">', "<li>"),
+        ("reviewed", "Name 29<", "Name 28<"),
         ("irv", ">34<", ">24<"),
         ("schulze", "3 of 3", "2 of 3"),
         ("grades", ">good<", ">best<"),
