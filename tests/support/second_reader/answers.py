@@ -9,6 +9,8 @@ NO, ABSTAIN, YES = range(3)
 """The grades of `yes-no-abstain`."""
 RANKING = ("irv", "meek", "schulze", "scottish-stv")
 SCORING = ("majority-judgment", "score", "star", "star/2", "yes-no-abstain")
+NAME_BYTES = 100
+NOT_IN_NAMES = (range(0x20), range(0x7F, 0xA0), range(0x2028, 0x202F), range(0x2066, 0x206A))
 
 
 def votes_of(question: Any) -> int:
@@ -25,8 +27,32 @@ def highest(question: Any) -> int:
     return int(question.get("top", 5))
 
 
+def write_in_fields(question: Any) -> int:
+    if "write_ins" not in question:
+        return 0
+    return int(min(question.get("seats", 1), question["max"], 20))
+
+
+def written_in(answer: Any) -> list[str]:
+    """Return the written names of an answer."""
+    return [name for name in answer or () if isinstance(name, str)]
+
+
+def check_name(name: str) -> None:
+    length = len(name.encode()) + name.count('"') + name.count("\\")
+    must(0 < length <= NAME_BYTES and name == name.strip(" "), "a name's length, or its ends")
+    must(not any(ord(letter) in codes for letter in name for codes in NOT_IN_NAMES), "a control")
+
+
 def check_limits(question: Any) -> None:
     """Check the canonical form of the fields that limit an answer."""
+    size = len(question["choices"])
+    most = size
+    if "write_ins" in question:
+        must(question["write_ins"] is True, "write_ins")
+        must(question["method"] in ("plurality", "approval"), "write_ins under another method")
+        most += question.get("seats", 1)
+    must(question["min"] <= min(question["max"], size + 20) and question["max"] <= most, "max")
     methods = {
         "votes": "cumulative",
         "max_per_candidate": "cumulative",
@@ -40,18 +66,21 @@ def check_limits(question: Any) -> None:
     votes = votes_of(question)
     must(question.get("votes") != question.get("seats", 1), "the default of votes is written")
     must(question.get("max_per_candidate", 0) < votes, "max_per_candidate")
-    must(question["min"] <= votes and len(question["choices"]) <= 40, "min, or the choices")
+    must(question["min"] <= votes and size <= 40, "min, or the choices")
 
 
 def named_by(question: Any, answer: Any) -> dict[int, int]:
-    """Return the choices that an answer names, each with its votes or its score. No rankings."""
+    """Return the choices that an answer names, each with its votes or its score.
+
+    Written names are left out. It must not be a ranking.
+    """
     if answer in ([], SPOILT):
         return {}
     if question["method"] == "cumulative":
         return {choice: votes for choice, votes in enumerate(answer) if votes}
     if question["method"] in SCORING:
         return {choice: score for choice, score in enumerate(answer) if score != -1}
-    return dict.fromkeys(answer, 1)
+    return {choice: 1 for choice in answer if not isinstance(choice, str)}
 
 
 def has_number_for_each(question: Any) -> bool:
@@ -59,21 +88,50 @@ def has_number_for_each(question: Any) -> bool:
 
 
 def check_answer(question: Any, answer: Any) -> None:
-    """Check an answer that is neither spoilt nor a ranking."""
+    """Check an answer that is not spoilt."""
     fits(answer, ["any"])
-    must(all(type(number) is int for number in answer), "integers")
     if not answer:
         must(question.get("blank", True), "a blank answer")
         return
-    size = len(question["choices"])
     if has_number_for_each(question):
-        lowest = 0 if question["method"] == "cumulative" else -1
-        must(len(answer) == size, "a number for each choice")
-        must(lowest <= min(answer) and max(answer) <= highest(question), "a score")
+        _check_numbers(question, answer)
+        named = len(named_by(question, answer))
+    elif question["method"] in RANKING:
+        named = len(_ranked(question, answer))
     else:
-        must(answer == sorted(set(answer)), "ascending")
-        must(answer[0] >= 0 and answer[-1] < size, "a choice")
-    must(question["min"] <= len(named_by(question, answer)) <= question["max"], "how many")
+        _check_chosen(question, answer)
+        named = len(answer)
+    must(question["min"] <= named <= question["max"], "how many")
+
+
+def _check_ascending(question: Any, choices: Any) -> None:
+    fits(choices, ["n"])
+    must(choices == sorted(set(choices)), "ascending")
+    must(all(choice < len(question["choices"]) for choice in choices), "a choice")
+
+
+def _check_chosen(question: Any, answer: Any) -> None:
+    names = written_in(answer)
+    _check_ascending(question, answer[: len(answer) - len(names)])
+    must(names == sorted(set(names)) and len(names) <= write_in_fields(question), "written names")
+    for name in names:
+        check_name(name)
+
+
+def _ranked(question: Any, answer: Any) -> list[int]:
+    for rank in answer:
+        _check_ascending(question, rank)
+        must(len(rank) == 1 or (rank and question["method"] == "schulze"), "a rank")
+    ranked = [choice for rank in answer for choice in rank]
+    must(len(set(ranked)) == len(ranked), "a choice in two ranks")
+    return ranked
+
+
+def _check_numbers(question: Any, answer: Any) -> None:
+    must(all(type(number) is int for number in answer), "integers")
+    must(len(answer) == len(question["choices"]), "a number for each choice")
+    lowest = 0 if question["method"] == "cumulative" else -1
+    must(lowest <= min(answer) and max(answer) <= highest(question), "a score")
     if question["method"] == "cumulative":
         must(sum(answer) <= votes_of(question), "too many votes")
     if "max_yes" in question:
@@ -86,7 +144,8 @@ def packed(question: Any, answer: Any) -> bytes:
         return b"\xff\xff"
     if has_number_for_each(question):
         return bytes(number + 1 for number in answer)
-    return bytes(answer)
+    names = [b"\xff" + name.encode() for name in written_in(answer)]
+    return bytes(list(named_by(question, answer))) + b"".join(names)
 
 
 def longest_answer(question: Any) -> Any:
@@ -96,8 +155,9 @@ def longest_answer(question: Any) -> Any:
     if question["method"] in SCORING:
         scored = question["max"] if highest(question) >= 100 else question["min"]
         return [highest(question)] * scored + [-1] * (size - scored)
-    last = list(range(size - question["max"], size))
-    return [[choice] for choice in last] if question["method"] in RANKING else last
+    names = ["a" * NAME_BYTES] * write_in_fields(question)
+    last = list(range(max(0, size - question["max"] + len(names)), size))
+    return [[choice] for choice in last] if question["method"] in RANKING else [*last, *names]
 
 
 def longest_ballot(questions: Any) -> int:

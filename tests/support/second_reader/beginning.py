@@ -109,6 +109,7 @@ class Beginning:
         must(d["version"] == version, "another version")
         for question in d["questions"]:
             answers.check_limits(question)
+        must(sum(map(answers.write_in_fields, d["questions"])) <= 100, "too many write-in fields")
         must(answers.longest_ballot(d["questions"]) <= d["padded"], "the longest ballot")
         if "by_heads" in d:
             must(d["by_heads"] and "meeting" not in d and not meeting.uses_weights(d), "by_heads")

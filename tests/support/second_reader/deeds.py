@@ -35,6 +35,7 @@ class Deeds(Ballots):
         self.questions = {question["id"]: question for question in self.d["questions"]}
         self.withdrawn: dict[str, list[int]] = {name: [] for name in self.questions}
         self.decided: set[str] = set()  # by a casting vote
+        self.reviews: dict[str, Any] = {}  # of write-ins, by question id
         self.notices, self.disputed = 0, set[int]()
         self.marks: list[int] = []
         self.days = self.d["opening_days"]
@@ -119,6 +120,15 @@ class Deeds(Ballots):
         must(self.questions[said["question"]].get("casting_vote"), "no casting vote in the rules")
         must(said["vote"] in ("yes", "no") and said["question"] not in self.decided, "which vote")
         self.decided.add(said["question"])
+
+    def on_write_ins(self, _: Any, said: Any) -> None:
+        must(self.outcome_row and self.final is None, "a review at another time")
+        must(not self.reviews, "a second review")
+        results = parse(self.files["outcome.json"])["questions"]
+        expected = [result["id"] for result in results if "write_ins" in result]
+        reviewed = [review["question"] for review in said["questions"]]
+        must(reviewed and reviewed == expected, "the questions of a review")
+        self.reviews = dict(zip(reviewed, said["questions"], strict=True))
 
     def is_voting(self, row: Any) -> bool:
         is_over = self.closed or self.state & {"close-early", "paper-done"}

@@ -9,6 +9,8 @@ from support.second_reader.rules import People, candidates, motion, needed, seat
 
 HALF = {"more_than": "1/2"}
 WITH_VOID = ("yes+no+invalid", "ballots")
+UNLISTED = ""
+"""The name of the candidate whom any write-in may mean. No choice has it."""
 
 
 def new_base(majority: Any, base: int, withheld: int, uncounted: int) -> int:
@@ -20,11 +22,18 @@ class Doubt:
     """One question's signed result, and the ballots that it lacks."""
 
     def __init__(self, question: Any, result: Any, withheld: People, uncounted: People) -> None:
+        write_ins = result.get("write_ins", {})
+        if "write_ins" in question:
+            choices = [*question["choices"], *write_ins.get("names", []), UNLISTED]
+            question = question | {"choices": choices}
+            result = result | {"counts": [*result["counts"], 0]}
         self.q = question
         self.r = result
         self.people = (withheld, uncounted)
         self.w, self.u = (each[question.get("weighted", True)] for each in self.people)
-        self.v, self.seats = self.w + self.u, question.get("seats", 1)
+        unreviewed = 0 if "moved" in write_ins else int(write_ins.get("answers", 0))
+        self.v = self.w + self.u + unreviewed
+        self.seats = question.get("seats", 1)
         self.method, self.names = question["method"].partition("/")[0], question["choices"]
         self.counts = [int(each) for each in result.get("counts", [])]
         self.valid = int(result.get("valid", sum(self.counts)))
@@ -88,7 +97,8 @@ class Doubt:
             return False
         if self.r.get("decision") == "vacant" and majority and self.q.get("runoff", 2):
             against = self.counts[self.names.index(none)] if none else 0
-            if len(self.standing) - bool(none) > self.seats and against < least:
+            has_rivals = "write_ins" in self.q or len(self.standing) - bool(none) > self.seats
+            if has_rivals and against < least:
                 return False
         more = self.v * (highest(self.q) if self.method in ("score", "cumulative") else 1)
         blank = [-1] if majority and majority.get("of") in WITH_VOID else []

@@ -6,7 +6,7 @@ from collections import Counter
 from itertools import combinations
 from typing import Any
 
-from support.second_reader import meeting, seats
+from support.second_reader import meeting, seats, write_ins
 from support.second_reader.answers import check_answer
 from support.second_reader.basis import (
     WrongError,
@@ -51,9 +51,11 @@ def undecided(archive: bytes) -> list[str]:
     uncounted = [] if is_done else [record.entitled[number] for number in marks]
     withheld = [row["weight"] for row in record.ballots if row["weight"] in record.withheld]
     people = [People(len(each), sum(each)) for each in (withheld, uncounted)]
-    counted = zip(
-        record.d["questions"], parse(record.files["outcome.json"])["questions"], strict=True
-    )
+    results = [
+        record.reviews[result["id"]]["result"] if result["id"] in record.reviews else result
+        for result in parse(record.files["outcome.json"])["questions"]
+    ]
+    counted = zip(record.d["questions"], results, strict=True)
     return [it["id"] for it, result in counted if Doubt(it, result, *people).is_undecided()]
 
 
@@ -153,8 +155,7 @@ class Record(Deeds):
         must(head(rows) == said["actions"] and said["withheld"] == self.withheld, "the head")
         must(len(rows) >= self.board["actions"]["count"], "a head from before the close")
         self.rules(said)
-        if all(question["method"] in COUNTED_HERE for question in self.d["questions"]):
-            self.count(said)
+        self.count(said)
         if self.outcome_row is not None:
             signatures = parse(self.files["outcome-signatures.json"])
         elif "outcome-signatures.json" in self.files:
@@ -215,12 +216,29 @@ class Record(Deeds):
         must(said["invalid"] == invalid, "the invalid ones")
         must(said["duplicates"] == sorted(t for t in trackers if trackers[t] > 1), "duplicates")
         for place, question in enumerate(self.d["questions"]):
+            if question["method"] not in COUNTED_HERE:
+                continue
             answers = [(vote["vote"][place], weight) for vote, weight in votes]
             gone = self.withdrawn[question["id"]]
             mine = result_of(question, answers, gone, *self.turnout(), **self.presence())
             mine |= seats.winners(question, mine, seats.tickets(question, answers, self.e))
             for name, value in mine.items():
                 must(jcs(said["questions"][place].get(name)) == jcs(value), f"the count: {name}")
+            if question["id"] in self.reviews:
+                self.review(question, answers, said["questions"][place])
+
+    def review(self, question: Any, answers: Any, signed: Any) -> None:
+        """Check the review of a question's write-ins. `signed` is its result in the outcome."""
+        review = self.reviews[question["id"]]
+        gone = self.withdrawn[question["id"]]
+        write_ins.check_review(question, answers, gone, review["accepted"])
+        facts = gone, *self.turnout()
+        mine = write_ins.recount(
+            question, answers, review["accepted"], self.e, *facts, **self.presence()
+        )
+        mine |= {name: signed.get(name) for name in ("quorum", "withdrawn")}
+        written = {name: value for name, value in mine.items() if value is not None}
+        must(jcs(review["result"]) == jcs(written), "the count after the review")
 
     def vote(self, entry: bytes) -> Any:
         try:

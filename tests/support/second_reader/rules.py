@@ -5,7 +5,7 @@ from fractions import Fraction
 from math import ceil, floor
 from typing import Any, NamedTuple
 
-from support.second_reader.answers import ABSTAIN, NO, YES, named_by
+from support.second_reader.answers import ABSTAIN, NO, YES, named_by, written_in
 from support.second_reader.seats import fill
 
 OLD_METHODS = {
@@ -35,7 +35,7 @@ def is_new(question: Any) -> bool:
 
 
 def needs_version_5(question: Any) -> bool:
-    return question["method"] == "cumulative" or "max_yes" in question
+    return question["method"] == "cumulative" or bool({"max_yes", "write_ins"} & set(question))
 
 
 def is_about_presence(question: Any) -> bool:
@@ -140,12 +140,17 @@ def totals_of(question: Any, answers: Any, withdrawn: Collection[int]) -> dict[s
     blank = 0
     valid = 0
     void = 0
+    write_ins = {"answers": 0, "votes": 0}
     for answer, weight in answers:
         votes = weight if question.get("weighted", True) else 1
         named = named_by(question, answer)
+        names = written_in(answer)
+        if names:
+            write_ins["answers"] += votes
+            write_ins["votes"] += votes * len(names)
         if answer == []:
             blank += votes
-        elif named.keys().isdisjoint(standing):
+        elif named.keys().isdisjoint(standing) and not names:
             void += votes
         else:
             valid += votes
@@ -155,6 +160,7 @@ def totals_of(question: Any, answers: Any, withdrawn: Collection[int]) -> dict[s
                 else:
                     counts[choice] += named.get(choice, 0) * votes
     fields = {"id": question["id"], "blank": blank, "valid": valid, "void": void or None}
+    fields["write_ins"] = write_ins if write_ins["answers"] else None
     if is_graded:
         return fields | {"counts": [given[YES] for given in grades], "grades": grades}
     return fields | {"counts": counts}

@@ -8,14 +8,16 @@ from support.second_reader.answers import NO, packed
 from support.second_reader.basis import sha, tag, u
 
 
-def tickets(question: Any, answers: Sequence[tuple[Any, int]], seed: bytes) -> list[bytes]:
-    """Return each choice's ticket in the lot."""
+def tickets(
+    question: Any, answers: Sequence[tuple[Any, int]], seed: bytes, numbers: Sequence[int] = ()
+) -> list[bytes]:
+    """Return the tickets in the lot: of these numbers, or else of each choice."""
     sums = Counter[bytes]()
     for answer, weight in answers:
         sums[packed(question, answer)] += weight if question.get("weighted", True) else 1
     profile = b"".join(_counted(answer) + u(128, sums[answer]) for answer in sorted(sums))
     start = tag("lot") + _counted(seed) + sha(profile) + _counted(question["id"].encode())
-    return [sha(start + u(32, choice)) for choice in range(len(question["choices"]))]
+    return [sha(start + u(32, number)) for number in numbers or range(len(question["choices"]))]
 
 
 def _counted(data: bytes) -> bytes:

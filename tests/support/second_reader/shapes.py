@@ -47,6 +47,8 @@ ACTS = {
     "confirm": {"election": 32, "hash": 32}, "annul": {"election": 32, "reason": "s"},
     "withdraw-candidate": {"election": 32, "question": "s", "withdrawn": "s"},
     "casting-vote": {"election": 32, "question": "s", "vote": "s"},
+    "write-ins": {"election": 32,
+                  "questions": [{"accepted": [["s"]], "question": "s", "result": "any"}]},
     "notice": {"election": 32, "text": "s"}, "disputed": {"election": 32, "number": "p"},
     "paper": {"election": 32, "key": 32, "number": "p"},
     "paper-done": {"election": 32, "marks": "n", "papers": "n"},
