@@ -14,7 +14,7 @@ from quorate_record.formats import archive
 from quorate_record.formats.definition import Definition
 from support import second_reader
 from support.browsers.booth import Booth
-from support.sealed import electorates, paper
+from support.sealed import electorates, paper, written_in
 from support.sealed.insiders import (
     ALLOWED,
     FORGERIES,
@@ -27,7 +27,8 @@ from support.trust.versions import FOLDER, INVALID, MAKERS, OF_OUTCOME, parties_
 
 pytestmark = pytest.mark.long
 
-HONEST, WRONG = electorates.HONEST | paper.HONEST, electorates.WRONG | paper.WRONG
+HONEST = electorates.HONEST | paper.HONEST | written_in.HONEST
+WRONG = electorates.WRONG | paper.WRONG | written_in.WRONG
 AUDIT = """
 const { findings, results } = await t.verifyElection(given.record);
 return [findings.map(({ code }) => code), Boolean(results)];
@@ -100,7 +101,12 @@ def test_both_refuse_a_wrong_record_that_everybody_signed(booth: Booth, name: st
     assert booth.run(AUDIT, record=record) == [[forgery.code], False]
 
 
-@pytest.mark.parametrize("name", HONEST)
+def honest_case(name: str) -> object:
+    """The gate has most records with write-ins among the test vectors."""
+    return pytest.param(name, marks=[pytest.mark.extended] if name in written_in.HONEST else [])
+
+
+@pytest.mark.parametrize("name", [honest_case(name) for name in HONEST])
 def test_three_readers_accept_an_honest_electorate(booth: Booth, name: str) -> None:
     after, options = HONEST[name]
     record = forge(after, **options)

@@ -206,6 +206,7 @@ class Record(Deeds):
     def count(self, said: Any) -> None:
         votes = list[tuple[Any, int]]()
         invalid = list[str]()
+        self.counted = dict[str, Any]()  # by question id, the answers and the signed result
         for weight in self.weights:
             for entry in self.lists[weight]:
                 if (vote := self.vote(entry)) is None:
@@ -224,21 +225,21 @@ class Record(Deeds):
             mine |= seats.winners(question, mine, seats.tickets(question, answers, self.e))
             for name, value in mine.items():
                 must(jcs(said["questions"][place].get(name)) == jcs(value), f"the count: {name}")
-            if question["id"] in self.reviews:
-                self.review(question, answers, said["questions"][place])
+            self.counted[question["id"]] = answers, said["questions"][place]
+            if review := self.reviews.get(question["id"]):
+                write_ins.check_review(question, answers, gone, review["accepted"])
+                recounted = self.recount(question["id"], review["accepted"])
+                must(jcs(review["result"]) == jcs(recounted), "the count after the review")
 
-    def review(self, question: Any, answers: Any, signed: Any) -> None:
-        """Check the review of a question's write-ins. `signed` is its result in the outcome."""
-        review = self.reviews[question["id"]]
-        gone = self.withdrawn[question["id"]]
-        write_ins.check_review(question, answers, gone, review["accepted"])
-        facts = gone, *self.turnout()
-        mine = write_ins.recount(
-            question, answers, review["accepted"], self.e, *facts, **self.presence()
+    def recount(self, question_id: str, accepted: Any) -> dict[str, Any]:
+        """Return the whole result of a question after a review of its write-ins."""
+        answers, signed = self.counted[question_id]
+        facts = self.withdrawn[question_id], *self.turnout()
+        fields = write_ins.recount(
+            self.questions[question_id], answers, accepted, self.e, *facts, **self.presence()
         )
-        mine |= {name: signed.get(name) for name in ("quorum", "withdrawn")}
-        written = {name: value for name, value in mine.items() if value is not None}
-        must(jcs(review["result"]) == jcs(written), "the count after the review")
+        fields |= {name: signed.get(name) for name in ("quorum", "withdrawn")}
+        return {name: value for name, value in fields.items() if value is not None}
 
     def vote(self, entry: bytes) -> Any:
         try:

@@ -6,6 +6,7 @@
 import json
 import random
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -24,7 +25,7 @@ from quorate_record.formats.charter import Charter
 from quorate_record.formats.definition import PADDED_STEP, WeightClass, max_ballot_bytes
 from support import trust
 from support.forgery.forging import record
-from support.sealed import SealedElection, bylaws, electorates, paper
+from support.sealed import SealedElection, bylaws, electorates, paper, written_in
 from support.sealed.insiders import forge, signs
 from support.sealed.memory_cluster import VOTERS
 from support.sealed.secret_vote import honest_record
@@ -154,6 +155,16 @@ MAKERS = {
     "version-5-paper": lambda: bylaws.honest_record("owners vote by post"),
     "version-5-paper-uncounted": lambda: bylaws.honest_record("an owner's paper is not counted"),
     "version-5-paper-meeting": lambda: bylaws.honest_record("owners vote in the hall"),
+    **{
+        f"version-5-write-ins{ending}": partial(written_in.honest_record, name)
+        for ending, name in (
+            ("", "a write-in wins"),
+            ("-unreviewed", "write-ins await their review"),
+            ("-uncounted", "a write-in beside an uncounted paper"),
+            ("-meeting", "a write-in wins in the hall"),
+            ("-invalid", "invalid written names"),
+        )
+    },
 }
 INVALID = {
     "invalid-row-signed": lambda: forge(
