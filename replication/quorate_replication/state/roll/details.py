@@ -42,18 +42,18 @@ def store(voters: SignedVoters, all_details: Iterable[pb.VoterDetails]) -> None:
         if voter is None:  # rule 3
             continue
 
+        display_name = voter.display_name
         if details.display_name:
             is_login_id = details.display_name == voter.name
-            voter = voter._replace(display_name="" if is_login_id else details.display_name)
+            display_name = "" if is_login_id else details.display_name
 
         lookup = details.code_lookup
         is_for_current_keys = details.key_pairs == voter.pairs and not voter.own_keys  # rule 1
-        if lookup and is_for_current_keys and not voters.roll.name_by_code(lookup):  # rule 2
-            voter = voter._replace(code_lookup=lookup)
+        if not lookup or not is_for_current_keys or voters.roll.name_by_code(lookup):  # rule 2
+            lookup = voter.code_lookup
 
-        if details.salt and not voter.salt:  # rule 4
-            voter = voter._replace(salt=details.salt)
-        voters.roll.put(voter)
+        salt = voter.salt or details.salt  # rule 4
+        voters.roll.put_details(voter, display_name, lookup, salt)
 
 
 def is_well_formed(details: pb.VoterDetails) -> bool:

@@ -392,13 +392,7 @@ class Roll:
             if former.number:
                 self.signed_groups.remove(former.group, former.weight)
 
-        if former is not None and former.code_lookup:
-            self._by_code[former.code_lookup[:1]].pop(former.code_lookup, None)
-        if voter.code_lookup:
-            self._by_code[voter.code_lookup[:1]][voter.code_lookup] = voter.name
-
-        self._voters[voter.name] = pack(voter)
-        self.checksum += _checksum_term(voter) - _checksum_term(former)
+        self._store(former, voter)
         if self._keys is not None:
             self._keys.add(voter.public_key)
 
@@ -408,6 +402,20 @@ class Roll:
                 self.signed_groups.add(voter.group, voter.weight)
         if self.on_change and former is not None and _entitlement(former) != _entitlement(voter):
             self.on_change(former, voter)
+
+    def put_details(self, former: Voter, display_name: str, lookup: bytes, salt: bytes) -> None:
+        """Like `put`, but quicker, for the fields that no count depends on. `former` is current."""
+        voter = former._replace(display_name=display_name, code_lookup=lookup, salt=salt)
+        self._store(former, voter)
+
+    def _store(self, former: Voter | None, voter: Voter) -> None:
+        if former is not None and former.code_lookup:
+            self._by_code[former.code_lookup[:1]].pop(former.code_lookup, None)
+        if voter.code_lookup:
+            self._by_code[voter.code_lookup[:1]][voter.code_lookup] = voter.name
+
+        self._voters[voter.name] = pack(voter)
+        self.checksum += _checksum_term(voter) - _checksum_term(former)
 
     def erase(self, voter: Voter, alias: str) -> None:
         """Replace a voter's entry by one under the opaque id `alias`.
