@@ -10,6 +10,7 @@ desk therefore also checks which user owns the connection.
 
 import os
 from collections import deque
+from contextlib import suppress
 from dataclasses import dataclass
 from hmac import compare_digest
 from pathlib import Path
@@ -56,16 +57,16 @@ def socket_owner(port: int, to: int | None) -> int | None:
     """Return the user (uid) whose connection leads from `port` to the port `to` on this machine."""
     local_suffix = f":{port:04X}"
     remote_suffix = f":{to or 0:04X}"
-    try:
-        rows = _CONNECTIONS.read_text("ascii").splitlines()[1:]
-    except OSError:
-        return None
-    for row in rows:
-        columns = row.split()
-        local_address = columns[_LOCAL_ADDRESS_COLUMN]
-        remote_address = columns[_REMOTE_ADDRESS_COLUMN]
-        if local_address.endswith(local_suffix) and remote_address.endswith(remote_suffix):
-            return int(columns[_UID_COLUMN])
+    # The kernel writes the table as it is read, and is slow at that. So the rest is left unread.
+    with suppress(OSError), _CONNECTIONS.open(encoding="ascii") as rows:
+        for row in rows:
+            if local_suffix not in row:
+                continue
+            columns = row.split()
+            local_address = columns[_LOCAL_ADDRESS_COLUMN]
+            remote_address = columns[_REMOTE_ADDRESS_COLUMN]
+            if local_address.endswith(local_suffix) and remote_address.endswith(remote_suffix):
+                return int(columns[_UID_COLUMN])
     return None
 
 
