@@ -13,7 +13,7 @@ Rule 3. A writer holds the lock from reading the list until the cluster has answ
 import os
 import secrets
 import threading
-from collections.abc import Generator, Iterable, Iterator, Mapping
+from collections.abc import Collection, Generator, Iterable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
@@ -175,6 +175,12 @@ class CodeList:
     def get(self, name: str) -> Letter | None:
         """Return a voter's letter."""
         return self._unsaved.get(name) or self._saved.get(name)
+
+    def get_all(self, names: Collection[str]) -> dict[str, Letter]:
+        """Return the letters of those of these voters who are listed, by login id."""
+        saved = self._saved if isinstance(self._saved, dict) else self._saved.get_all(names)
+        letters = (self._unsaved.get(name) or saved.get(name) for name in names)
+        return {letter.name: letter for letter in letters if letter is not None}
 
     def issue(
         self, name: str, group: str, weight: int, *, with_code: bool, fresh: bool = False

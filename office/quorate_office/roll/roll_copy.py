@@ -23,7 +23,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from quorate_client import Client
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.entries import member_number_key
-from quorate_office.roll.stored_codes import ENTRY, StoredCodes
+from quorate_office.roll.stored_codes import StoredCodes
 from quorate_proto.signing.codes import check_of_lookup, derive_lookup, derive_seeds
 from quorate_proto.signing.confusables import visual_form
 from quorate_proto.signing.folding import fold
@@ -153,7 +153,10 @@ class RollCopy:
             rows_behind = self._head.rows - rows_seen
             if not self._head.HasField("checksum") or rows_behind > _MAX_FOLLOWED_ROWS:
                 return False
-            self._update_changed(after=rows_seen if rows_behind > 0 else None)
+            if rows_behind > 1:
+                self._follow_batches()
+            else:
+                self._update_changed(after=rows_seen if rows_behind > 0 else None)
             if self._has_checksum():
                 return True
             # Another attempt helps only if the roll has changed meanwhile.
@@ -162,6 +165,12 @@ class RollCopy:
             if former_head == self._head:
                 return False
         return False
+
+    def _follow_batches(self) -> None:
+        """Follow several rows of the log, unless another thread does that meanwhile."""
+        with _LISTING:
+            rows_seen = self._rows_seen() or 0
+            self._update_changed(after=rows_seen if rows_seen < self._head.rows else None)
 
     def _rows_seen(self) -> int | None:
         """Return how many rows of the log the copy has seen. None if it is not this cluster's."""
@@ -246,10 +255,7 @@ class RollCopy:
         if not voters:
             return
         with self._store.transaction(sync=False) as database:
-            sql = f"""SELECT {ENTRY} FROM json_each(?) CROSS JOIN codes ON login = value
-                WHERE list = ?"""  # noqa: S608
-            entries = database.execute(sql, (json.dumps(list(voters)), self._list))
-            letters = {letter.name: letter for letter in map(Letter._make, entries)}
+            letters = self._codes.get_all(voters)
             keys = [(login, self._list) for login in voters]
             database.executemany("DELETE FROM members WHERE login = ? AND list = ?", keys)
             database.executemany("DELETE FROM stale_members WHERE login = ? AND list = ?", keys)

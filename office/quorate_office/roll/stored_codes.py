@@ -9,6 +9,7 @@ Rule 3. An older copy of the file brings back nobody who was erased, and no corr
 Rule 4. In a shared folder, a deleted file is only written again.
 """
 
+import json
 import logging
 import sqlite3
 import sys
@@ -101,6 +102,12 @@ class StoredCodes:
         sql = f"SELECT {ENTRY} FROM codes WHERE login = ? AND list = ?"
         rows = self.store.query(sql, (login, self.name))
         return Letter(*rows[0]) if rows else None
+
+    def get_all(self, logins: Iterable[str]) -> dict[str, Letter]:
+        """Return the entries of those of these voters who have one, by login id."""
+        sql = f"SELECT {ENTRY} FROM json_each(?) CROSS JOIN codes ON login = value WHERE list = ?"
+        rows = self.store.query(sql, (json.dumps(list(logins)), self.name))
+        return {letter.name: letter for letter in map(Letter._make, rows)}
 
     def in_group(self, group: str) -> list[str]:
         """Return the login ids of a group's entries."""

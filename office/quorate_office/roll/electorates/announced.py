@@ -204,10 +204,9 @@ class Electorate:
         secret = self._secret_if_needed()
         cluster = b"" if self.kind == ELECTION_CODES else self.client.get_roll_head().cluster
         letters = list[Letter]()
-        for entry in self.entries(only):
+        for entry, listed in self._with_listed(self.entries(only)):
             if not entry.salt:  # erased
                 continue
-            listed = self.codes.get(entry.name) or _blank_letter(entry)
             if entry.group == OWN_KEYS:
                 code = ""
             elif self.has_derived_code(entry):
@@ -220,6 +219,13 @@ class Electorate:
             )
             letters.append(letter)
         return letters
+
+    def _with_listed(self, entries: Iterable[Voter]) -> Iterator[tuple[Voter, Letter]]:
+        """Yield each entry with its member's letter in the code list, or else a blank one."""
+        for page in in_pages(entries):
+            listed = self.codes.get_all([entry.name for entry in page])
+            for entry in page:
+                yield entry, listed.get(entry.name) or _blank_letter(entry)
 
     def missing(self) -> list[Member]:
         """Return the members of its groups who have no entry, by display name."""

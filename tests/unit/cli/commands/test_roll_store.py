@@ -228,6 +228,22 @@ def test_a_reader_who_waited_for_a_listing_does_not_repeat_it(terminal, client, 
     assert whole_listings(terminal) == before + 1
 
 
+def test_a_reader_who_waited_for_a_copy_of_batches_does_not_repeat_it(client, monkeypatch):
+    @contextmanager
+    def wait_for_another_reader():
+        monkeypatch.setattr(roll_copy, "_LISTING", nullcontext())
+        directory(client)
+        monkeypatch.delattr(Client, "list_voters")
+        yield
+
+    directory(client)
+    for name in ("Cy", "Di"):  # two batches that the copy does not see
+        RollUpdater(client, open_codes(FILE)).apply(Plan(new=[Entry(2, name, "members")]))
+    monkeypatch.setattr(roll_copy, "_LISTING", wait_for_another_reader())
+    assert directory(client).counts().total == 4
+    assert not hasattr(Client, "list_voters")
+
+
 def test_a_group_is_dropped_without_reading_the_list(client, monkeypatch):
     members.add_member(client, open_codes(FILE), "Cy", group="staff")
     monkeypatch.setattr(credentials, "MAX_WRITTEN_AT_ONCE", 1)
