@@ -356,7 +356,7 @@ def following(folder: Path, cluster: Path, site: str = "") -> Generator[None]:
     thread = Thread(
         target=_follow, args=(folder, cluster, site, stop), name="following", daemon=True
     )
-    with _using(folder, cluster):
+    with _using(folder, cluster), connection_of(folder).idle.keeping():
         refresh(folder)
         thread.start()
         try:

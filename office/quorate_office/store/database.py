@@ -10,7 +10,8 @@ Rule 5. A store's file appears whole, so an empty one is damaged. It is written 
         and the next opening puts that file in place.
 Rule 6. An open store notices that its file was replaced, and goes on with the new one.
 Rule 7. In a folder with an office key, the store is a copy of the cluster's. Opening it reads the
-        cluster's changes. So does a transaction, which then commits there first.
+        cluster's changes. So does a transaction, which then commits there first. An *optimistic*
+        one saves that read, and fails if there were any changes.
 """
 
 import os
@@ -29,6 +30,7 @@ from quorate_client.files.io import write_file, writing
 from quorate_common.files.locking import lock_file
 from quorate_common.files.writing import sync_folder
 from quorate_common.messages import Message
+from quorate_office.store.idle import Idle
 from quorate_office.store.replication import rows
 from quorate_office.store.replication.connection import connection_of
 from quorate_office.store.replication.office_key import KEY_FILE, load_key
@@ -68,6 +70,9 @@ class _Thread(local):
 
 
 _thread = _Thread()
+_CLOSED = sqlite3.connect(":memory:", check_same_thread=False)
+"""Takes the place of a connection that a closed store has passed on."""
+_CLOSED.close()
 
 
 class StoreDamagedError(LocalError):
@@ -134,35 +139,50 @@ class Store:
     def close(self) -> None:
         """Close it now, and not only when it is dropped."""
         with self._lock:
+            file_identity = self._identity
             self._identity = None
-            self._database.close()
+            if file_identity and self.is_shared:
+                self._finalizer.detach()
+                idle = Idle(self._database, file_identity, self._has_change_log)
+                self._database = _CLOSED
+                connection_of(self.folder).idle.put(idle)
+            else:
+                self._database.close()
 
     def query(self, sql: str, values: Values = ()) -> list[Any]:
         """Return the rows of one statement. One that changes rows is a transaction."""
-        with self._lock, self._errors():
-            self._follow_replacement()
-            if sql.lstrip().startswith(_CHANGING_STATEMENTS):
-                with self.transaction() as database:
-                    return database.execute(sql, values).fetchall()
-            return self._database.execute(sql, values).fetchall()
+        with self._lock:
+            try:  # `_errors` would take as long as a simple query
+                self._follow_replacement()
+                if sql.lstrip().startswith(_CHANGING_STATEMENTS):
+                    with self.transaction() as database:
+                        return database.execute(sql, values).fetchall()
+                return self._database.execute(sql, values).fetchall()
+            except sqlite3.DatabaseError as error:
+                raise _store_error(self.path, error) from error
 
     def reading(self) -> AbstractContextManager[sqlite3.Connection]:
         """Read one consistent state with several statements."""
         return self._within("BEGIN")
 
     @contextmanager
-    def transaction(self, *, sync: bool = True) -> Generator[sqlite3.Connection]:
+    def transaction(
+        self, *, sync: bool = True, optimistic: bool = False
+    ) -> Generator[sqlite3.Connection]:
         """Change the store atomically. A nested call joins the outer transaction.
 
         Without `sync`, the change survives a kill at once, and a power cut from the next synced
         transaction on. It then begins on a shared store's copy as that is.
+
+        So does an `optimistic` one, whose commit raises StoreConflictError unless the copy was
+        current. If it changes no replicated row, what it has read may be out of date.
         """
         with self._lock:
             if self._database.in_transaction:
                 with self._errors():
                     yield self._database
             else:
-                with self._replicated(sync=sync):
+                with self._replicated(sync=sync, optimistic=optimistic):
                     yield self._database
 
     def on_failure(self, undo: Callable[[], object]) -> None:
@@ -237,10 +257,13 @@ class Store:
             raise _busy(self.path)
 
     @contextmanager
-    def _replicated(self, *, sync: bool, amendment: Amendment | None = None) -> Generator[None]:
+    def _replicated(
+        self, *, sync: bool, optimistic: bool = False, amendment: Amendment | None = None
+    ) -> Generator[None]:
         """Run an outermost transaction. One that changes no replicated row needs no cluster."""
+        must_read = sync and not optimistic
         while True:
-            problem = self._prepare_shared(sync=sync) if self.is_shared else None
+            problem = self._prepare_shared(must_read=must_read) if self.is_shared else None
             with self._writing(sync=sync), ExitStack() as undo:
                 replica = self.replica()
                 if replica is not None and not self._has_change_log:
@@ -248,17 +271,17 @@ class Store:
                 self._undo = undo if replica else ExitStack()
                 yield
                 if replica is not None:
-                    replica.commit(amendment, problem)
+                    replica.commit(amendment, problem, may_merge=not optimistic)
                 elif self._has_change_log:
                     rows.clear_log(self._database)
                 undo.pop_all()
             return
 
-    def _prepare_shared(self, *, sync: bool) -> LocalError | None:
+    def _prepare_shared(self, *, must_read: bool) -> LocalError | None:
         """Catch up before a transaction. Return any failure, which matters only for a commit."""
         problem = None
         try:
-            if sync or not self.query("SELECT 1 FROM office_records LIMIT 1"):
+            if must_read or not self.query("SELECT 1 FROM office_records LIMIT 1"):
                 self.catch_up()
         except LocalError as error:
             problem = error
@@ -312,15 +335,21 @@ class Store:
         if is_too_short(self.path):  # SQLite would delete its log
             raise _damaged(self.path)
         file_identity = identity(self.path) if self.is_on_disk else None
+        idle = None
+        if file_identity and self.is_shared:
+            idle = connection_of(self.folder).idle.take(file_identity)
         with self._errors():
-            database = connect(self.path) if self.is_on_disk else _copy(self.path)
-            # Not at exit, when a daemon thread may still be using it.
-            weakref.finalize(self, database.close).atexit = False
+            database = idle.database if idle else self._connect()
+            self._finalizer = weakref.finalize(self, database.close)
+            self._finalizer.atexit = False  # a daemon thread may still be using it then
             database.executescript(_SETTINGS)
         self._database = database
         self._identity = file_identity
-        self._has_change_log = False
+        self._has_change_log = idle is not None and idle.has_change_log
         self._migrate()
+
+    def _connect(self) -> sqlite3.Connection:
+        return connect(self.path) if self.is_on_disk else _copy(self.path)
 
     def _migrate(self) -> None:
         if self._version() < len(MIGRATIONS):

@@ -23,6 +23,7 @@ from quorate_client import (
 )
 from quorate_client.pool import ConnectionPool
 from quorate_office.cluster_choice import Loader, chosen_cluster
+from quorate_office.store.idle import IdleConnections
 from quorate_office.store.replication import errors
 from quorate_office.store.replication.office_key import Head, load_key
 from quorate_proto.v1.store_pb2 import ReadRecordsResponse
@@ -66,6 +67,7 @@ class Connection:
         scrubs: how often this process has followed another desk's `Store.scrub`.
         followed: while a desk keeps the copy current, the cluster's folder that it was given.
         profile: the profile that the last call has used.
+        idle: the connections to the copy that a desk keeps for its next pages and jobs.
     """
 
     def __init__(self, folder: Path) -> None:
@@ -79,6 +81,7 @@ class Connection:
         self.scrubs = 0
         self.followed: Path | None = None
         self.profile: Profile | None = None
+        self.idle = IdleConnections()
         self._lock = Lock()
         self._loaded_at = 0.0
         self._loaded_by: Loader | Path | None = None

@@ -18,6 +18,7 @@ from typing import NamedTuple, Self
 from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from cryptography.hazmat.primitives.hashes import SHA256
+from cryptography.hazmat.primitives.hmac import HMAC
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 
 from quorate_client.errors import LocalError, local_error
@@ -70,7 +71,6 @@ class Head(NamedTuple):
 
     @classmethod
     def read(cls, content: bytes) -> Self:
-        """Parse what `written` has. Fields of a newer version are left out."""
         """Parse a head's JSON. Fields of a newer version are left out."""
         stored = json.loads(content)
         fields = {name: value for name, value in stored.items() if name in cls._fields}
@@ -96,8 +96,8 @@ class OfficeKey:
     def __init__(self, secret: bytes, cluster: str = "") -> None:
         self._secret = secret
         self.cluster = cluster
-        self._id_key = self.derive("ids")
-        self._hash_key = self.derive("hashes")
+        self._id_mac = HMAC(self.derive("ids"), SHA256())
+        self._hash_mac = HMAC(self.derive("hashes"), SHA256())
         self._cipher = AESGCM(self.derive("records"))
 
     @classmethod
@@ -123,11 +123,11 @@ class OfficeKey:
 
     def record_id(self, key: bytes) -> bytes:
         """Return the id of the record for a row's key."""
-        return hmac.digest(self._id_key, key, "sha256")[:RECORD_ID_BYTES]
+        return _authenticate(self._id_mac, key)[:RECORD_ID_BYTES]
 
     def hash(self, content: bytes) -> bytes:
         """Return a record's term of the digest. Its content includes its row's key."""
-        return hmac.digest(self._hash_key, content, "sha256")[:HASH_BYTES]
+        return _authenticate(self._hash_mac, content)[:HASH_BYTES]
 
     def seal(self, record_id: bytes, content: bytes, position: int = 0) -> bytes:
         """Encrypt a record's content and its row id, `position`. Return the record's value."""
@@ -160,6 +160,13 @@ class OfficeKey:
     def _decrypt(self, value: bytes, associated: bytes) -> bytes:
         nonce = value[:_NONCE_BYTES]
         return self._cipher.decrypt(nonce, value[_NONCE_BYTES:], associated)
+
+
+def _authenticate(keyed: HMAC, content: bytes) -> bytes:
+    """Return an HMAC. Copying a keyed one takes a third of the time of making one."""
+    mac = keyed.copy()
+    mac.update(content)
+    return mac.finalize()
 
 
 def _pad(plain: bytes) -> bytes:

@@ -105,8 +105,17 @@ class Replica:
                 self._follow(page)
         self._note_state()
 
-    def commit(self, amendment: Amendment | None = None, problem: LocalError | None = None) -> None:
-        """Commit the changed rows to the cluster. If there are any, `problem` prevents that."""
+    def commit(
+        self,
+        amendment: Amendment | None = None,
+        problem: LocalError | None = None,
+        *,
+        may_merge: bool = True,
+    ) -> None:
+        """Commit the changed rows to the cluster. If there are any, `problem` prevents that.
+
+        Without `may_merge`, any change that the copy lacks is a conflict.
+        """
         outgoing = Outgoing(self._database, self.key)
         pieces = outgoing.serialize()
         first_piece = next(pieces, b"")
@@ -117,7 +126,7 @@ class Replica:
         if self._indexed_head is None:
             raise errors.diverged(self.connection.folder)
         request = self._upload(first_piece, pieces)
-        self._commit(request, outgoing, amendment or Amendment())
+        self._commit(request, outgoing, amendment or Amendment(), may_merge=may_merge)
 
     def choose(self, *, own: bool) -> None:
         """Replace the cluster's store by this copy, or the reverse, and put it into service."""

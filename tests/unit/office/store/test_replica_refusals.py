@@ -6,46 +6,14 @@ from functools import cache
 
 import pytest
 
-from quorate_client import LocalError, Unknown
+from quorate_client import LocalError
 from quorate_office.store.replication import records, rows
 from quorate_office.store.replication.connection import Connection
 from quorate_office.store.replication.office_key import KEY_FILE, OfficeKey, load_key
 from quorate_office.store.replication.replica import Replica
 from quorate_office.store.schema import MIGRATIONS, create_tables
 from quorate_proto.v1 import store_pb2 as pb
-
-KEY = OfficeKey.generate()
-
-
-class FakeNodes:
-    """The cluster's store. A test may change its fields, as dishonest nodes could."""
-
-    def __init__(self):
-        self.revision = 0
-        self.head = b""
-        self.changes = []  # each record with the revision of its commit
-        self.outcome = pb.COMMIT_OUTCOME_DONE
-
-    def read_records(self, after):
-        newer = {record.id: record for revision, record in self.changes if revision > after}
-        return pb.ReadRecordsResponse(
-            records=newer.values(), revision=self.revision, head=self.head, cluster_id="c1"
-        )
-
-    def commit_records(self, request):
-        if self.outcome is None:
-            raise Unknown("no answer", request.request_id)
-        if request.revision != self.revision:
-            return pb.COMMIT_OUTCOME_CONFLICT
-        if self.outcome == pb.COMMIT_OUTCOME_DONE:
-            committed = pb.StoreChanges.FromString(request.changes).records
-            self.revision += 1 + len(committed)
-            self.changes += [(self.revision, record) for record in committed]
-            self.head = request.head
-        return self.outcome
-
-    def change_head(self, **fields):
-        self.head = KEY.seal_head(KEY.open_head(self.head)._replace(**fields))
+from support.fakes.fake_store import KEY, FakeNodes
 
 
 @cache
