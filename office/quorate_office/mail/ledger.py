@@ -12,10 +12,12 @@ Rule 3. The lease "mail" fences that transaction, and a claim is used for CLAIM_
 Rule 4. A claimed mail that was not tried gets its state back, and leaves the daily limit.
 Rule 5. Without a majority the outcomes are kept, and the transaction is repeated until it works.
         It sets only absolute values, since an earlier try may have worked.
+Rule 6. A claim's first try is optimistic, which saves a call to the cluster. It succeeds only if no
+        other desk has changed anything, so it misses no pause.
 """
 
 import time
-from collections.abc import Callable, Generator, Iterable
+from collections.abc import Callable, Collection, Generator, Iterable
 from contextlib import contextmanager, nullcontext, suppress
 from functools import partial
 from itertools import islice
@@ -165,11 +167,12 @@ class ClaimingLedger(Ledger):
         self._unrecorded[delivery.token] = delivery
 
     def _record_and_claim(self, wanted: list[Delivery], *, may_wait: bool = True) -> None:
-        """Apply rules 2, 4 and 5. Raises PausedError."""
+        """Apply rules 2 and 4 to 6. Raises PausedError."""
         claim = {delivery.token: self._tried.get(delivery.token, delivery) for delivery in wanted}
         # Claimed mails are written back with their former state, unless they have an outcome.
         self._unrecorded = self._claimed | claim | self._unrecorded
         self._claimed = {}
+        is_optimistic = bool(claim)
         while True:
             # Handovers get the claim's last moment, so the limit holds whenever each mail leaves.
             expires_at = time.time() + CLAIM_S
@@ -178,8 +181,9 @@ class ClaimingLedger(Ledger):
             # A transaction that seems to fail may have stored these, so the next deletes them.
             self._unused_handovers = self._unused_handovers + handovers
             with suppress(*TRANSIENT):
-                is_run_wanted = sharing.retrying(commit)
+                is_run_wanted = _try_commit(commit, optimistic=is_optimistic)
                 break
+            is_optimistic = False
             if not may_wait or not self._wait(RETRY_S):
                 raise PausedError
         self._unrecorded = {}
@@ -190,12 +194,32 @@ class ClaimingLedger(Ledger):
         self._unused_handovers = handovers
         self._claimed_at = time.time()
 
-    def _commit(self, claim: Iterable[str], unused: list[float], handovers: list[float]) -> bool:
+    def _commit(
+        self,
+        claim: Collection[str],
+        unused: list[float],
+        handovers: list[float],
+        *,
+        optimistic: bool = False,
+    ) -> bool:
         """Return whether the run is still wanted. If not, nothing is claimed."""
         store = self._queue.store
-        with store.transaction():
-            self._queue.record(self._unrecorded.values(), refunded=[*unused, *handovers])
+        with store.transaction(optimistic=optimistic):
             is_run_wanted = not self._run or Runs(store).find(self._run) is not None
+            # Of a mail that was never tried, only the state changes, and the claim sets that.
+            only_claimed = {token for token in claim if is_run_wanted and token not in self._tried}
+            changed = [
+                mail for token, mail in self._unrecorded.items() if token not in only_claimed
+            ]
+            self._queue.record(changed, refunded=[*unused, *handovers])
             if is_run_wanted:
                 self._queue.claim(claim, handovers, self._daily_limit)
         return is_run_wanted
+
+
+def _try_commit(commit: Callable[..., bool], *, optimistic: bool) -> bool:
+    """Return the result of a transaction, which reads the cluster first after a conflict."""
+    if optimistic:
+        with suppress(sharing.StoreConflictError):
+            return commit(optimistic=True)
+    return sharing.retrying(commit)

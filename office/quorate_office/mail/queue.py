@@ -308,12 +308,11 @@ class MailQueue:
     def record(self, deliveries: Iterable[Delivery], *, refunded: Iterable[float]) -> None:
         """Record where claimed mails stand, and take some handovers off the daily limit again."""
         with self.store.transaction() as database:
-            for delivery in deliveries:
-                database.execute(
-                    "UPDATE mail_deliveries SET state = :state, category = :category, "
-                    "reply = :reply, attempts = :attempts, changed = :changed WHERE token = :token",
-                    delivery._asdict() | {"category": CATEGORY_OF[delivery.state]},
-                )
+            database.executemany(
+                "UPDATE mail_deliveries SET state = ?, category = ?, reply = ?, attempts = ?, "
+                "changed = ? WHERE token = ?",
+                map(_outcome_values, deliveries),
+            )
             rows = [(handed_over_at,) for handed_over_at in refunded]
             database.executemany("DELETE FROM mail_handovers WHERE at = ?", rows)
 
@@ -423,6 +422,13 @@ class MailQueue:
         """Return every stored subject and text."""
         rows = self.store.query("SELECT subject, text FROM mail_words")
         return [text for row in rows for text in row]
+
+
+def _outcome_values(delivery: Delivery) -> tuple[object, ...]:
+    """Return the values of the statement in `MailQueue.record`."""
+    state = delivery.state
+    category = CATEGORY_OF[state]
+    return state, category, delivery.reply, delivery.attempts, delivery.changed, delivery.token
 
 
 def _sort_key(delivery: Delivery) -> tuple[int, str]:
