@@ -7,12 +7,14 @@ from datetime import UTC, datetime, timedelta
 from functools import partial
 from pathlib import Path
 from threading import Event
+from unittest.mock import Mock
 
 import pytest
 
 from quorate_cli.main import main
 from quorate_client import Client, NotFound, Profile, reading_with
 from quorate_office.elections.corrections import post_notice, replace_code
+from quorate_office.letters.mailing import election_from_cluster
 from quorate_office.mail import Kind, Mailer, Request, entries, link_requests
 from quorate_office.mail.runs import Runs
 from quorate_office.organisation.mail_account import MailAccount
@@ -158,6 +160,35 @@ def test_mail_follows_changes_to_the_electorate(officer, client, server, codes):
             reader.get_election("board")
         with reading_with(from_base64(token)):
             assert reader.get_election("board").turnout.voted == 2
+
+
+def test_the_result_is_mailed_with_one_listing_and_no_polling(officer, client, monkeypatch):
+    write()
+    officer.type("election", "draft", "board.toml")
+    officer.type("election", "announce", "board", "--yes")
+    client.close_election("board")
+    request = Request("board", Kind.RESULTS)
+    Mailer(Path()).summary(client, request)  # as the form's page does
+    for name in ("list_entries", "get_roll_log"):
+        monkeypatch.setattr(client, name, Mock(wraps=getattr(client, name)))
+    assert Mailer(Path()).send(client, request).progress.sent == 4
+    assert (client.list_entries.call_count, client.get_roll_log.call_count) == (1, 0)
+
+
+def test_an_address_book_notices_changes_after_its_listing(officer, client):
+    write()
+    officer.type("election", "draft", "board.toml")
+    officer.type("election", "announce", "board", "--yes")
+    election, _ = election_from_cluster(client, "board")
+    book = entries.address_book(client, open_codes(CODES), election)
+    [ada, *_] = book.letters()
+    replace_code(client, open_codes(CODES), "board", "Ada")
+    assert book.letters(["Ada"])[0].code != ada.code
+    book.letters()
+    codes = open_codes(CODES)
+    codes.update("Ada", email="new@example.org")
+    codes.save()
+    assert book.letters(["Ada"])[0].email == "new@example.org"
 
 
 def test_a_secret_ballots_reminder_skips_voters_whom_officers_see(officer, client, server):

@@ -179,7 +179,12 @@ class LetterElection:
         """The fingerprint in groups of four; empty if no ballot is sealed."""
         if self.meeting is not None and self.meeting.charter:
             return _meeting_fingerprint(self.meeting.charter)
-        return "" if self.sealed is None else format_fingerprint(self.sealed.e)
+        return "" if self.sealed is None else _election_fingerprint(self.sealed.e)
+
+
+@lru_cache(maxsize=8)  # each mail has it several times
+def _election_fingerprint(election_hash: bytes) -> str:
+    return format_fingerprint(election_hash)
 
 
 @lru_cache(maxsize=8)

@@ -8,7 +8,7 @@
     report = mailer.send(client, Request("board", Kind.INVITATION))
 
 A mail goes through these modules: `audience` finds the voters, `planner` compares them with the
-`queue`, `compose` and `message` write each mail, and `sending` hands it to `smtp`.
+`queue`, `writer` makes each mail with `compose` and `message`, and `sending` hands it to `smtp`.
 """
 
 from quorate_office.mail.compose import Words

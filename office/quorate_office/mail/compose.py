@@ -5,11 +5,12 @@ The HTML loads nothing, so it tracks nobody. The organisation's own words are pl
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from functools import cache
+from functools import cache, lru_cache
 from importlib import resources
 from typing import NamedTuple
 
 import jinja2
+from markupsafe import Markup
 
 from quorate_common.messages import Message
 from quorate_counting.display import visible
@@ -305,12 +306,19 @@ def _corrections(election: LetterElection, language: str) -> Iterator[str]:
         yield gettext("Notice on the ballot: “{text}”").format(text=one_line(text))
 
 
+@lru_cache(maxsize=64, typed=True)  # most paragraphs are the same for every voter
+def _with_breaks(text: str) -> Markup:
+    """Return a text as HTML that keeps its line breaks."""
+    return Markup("<br>\n").join(text.split("\n"))
+
+
 @cache
 def html_template() -> jinja2.Template:
     """Return the layout of every mail."""
     environment = jinja2.Environment(
         autoescape=True, undefined=jinja2.StrictUndefined, trim_blocks=True, lstrip_blocks=True
     )
+    environment.filters["with_breaks"] = _with_breaks
     return environment.from_string(
         resources.files(__package__ or "").joinpath("mail.html").read_text("utf-8")
     )

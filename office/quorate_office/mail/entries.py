@@ -8,7 +8,8 @@ is written. The store keeps only their login ids, as a cached set of the module 
 import json
 import time
 from collections.abc import Collection, Mapping, Sequence
-from typing import Any
+from math import inf
+from typing import Any, NamedTuple
 
 from quorate_client import Client, LocalError, NotDone
 from quorate_common.messages import Message
@@ -37,11 +38,29 @@ _MISSING = Message(
 )
 
 
-def address_book(client: Client, codes: CodeList, election: LetterElection | None) -> AddressBook:
+class _Version(NamedTuple):
+    """The state of an electorate and of the code list, from which letters are made."""
+
+    log_root: bytes
+    checksum: int
+    list_revision: int
+
+
+class _Listing(NamedTuple):
+    """All letters of an electorate, by login id."""
+
+    version: _Version
+    letters: Mapping[str, Letter]
+
+
+def address_book(
+    client: Client, codes: CodeList, election: LetterElection | None, *, is_final: bool = False
+) -> AddressBook:
     """Return the voters of an election or a meeting, or without one all. Raises QuorateError.
 
     A meeting's electorate is first brought in step with the roll. Codes that went to a wrong
-    address are replaced first, so that none is sent again.
+    address are replaced first, so that none is sent again. `is_final` says that the election's
+    result is published, after which the nodes accept no change of its electorate.
     """
     if election is None or not election.codes:
         return AddressBook(client, codes, election)
@@ -51,30 +70,57 @@ def address_book(client: Client, codes: CodeList, election: LetterElection | Non
     if electorate.is_meeting and not election.has_ended:
         electorate.sync()
     replace_misdirected(client, codes, [electorate])
-    return _ElectorateBook(client, codes, election, electorate)
+    return _ElectorateBook(client, codes, election, electorate, is_final=is_final)
 
 
 class _ElectorateBook(AddressBook):
     """An address book that takes its voters from an electorate, and not from the roll."""
 
     def __init__(
-        self, client: Client, codes: CodeList, election: LetterElection, electorate: Electorate
+        self,
+        client: Client,
+        codes: CodeList,
+        election: LetterElection,
+        electorate: Electorate,
+        *,
+        is_final: bool,
     ) -> None:
         super().__init__(client, codes, election)
         self._electorate = electorate
         self._is_derived = electorate.kind == ELECTION_CODES
         self._log_rows = client.get_roll_head(electorate=electorate.id).rows
-        self._next_look_at = 0.0
+        self._next_look_at = inf if is_final and not electorate.is_meeting else 0.0
         self._changed_numbers: set[int] = set()
         self._lacking_code: set[str] = set()  # login ids whose lasting code this folder lacks
+        self._listing: _Listing | None = None
 
     def letters(self, only: Only = None) -> list[Letter]:
-        letters = self._electorate.letters(only)
+        letters = self._derive_letters(only)
         codeless = self._electorate.entries(letter.name for letter in letters if not letter.code)
         self._lacking_code.update(entry.name for entry in codeless if entry.group != OWN_KEYS)
         return [
             letter for letter in letters if letter.code or letter.name not in self._lacking_code
         ]
+
+    def _derive_letters(self, only: Only) -> list[Letter]:
+        """Return the electorate's letters. A listing of all is used until anything changes."""
+        electorate = self._electorate
+        if electorate.is_meeting:  # its listing lacks the guests, whom `only` may name
+            return electorate.letters(only)
+        if only is None:
+            version = self._version()  # first, so that a change during the listing outdates it
+            letters = electorate.letters()
+            self._listing = _Listing(version, {letter.name: letter for letter in letters})
+            return letters
+        if self._listing is None or self._listing.version != self._version():
+            self._listing = None
+            return electorate.letters(only)
+        listed = self._listing.letters
+        return [listed[login] for login in sorted(set(only)) if login in listed]
+
+    def _version(self) -> _Version:
+        head = self._client.get_roll_head(electorate=self._electorate.id)
+        return _Version(head.root, head.checksum, self.directory.codes.rows.status.revision)
 
     def is_current(self, letter: Letter) -> bool:
         if time.monotonic() >= self._next_look_at:

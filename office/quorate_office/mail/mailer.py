@@ -45,7 +45,7 @@ from quorate_office.mail.ledger import (
     PausedError,
     only_sender,
 )
-from quorate_office.mail.message import Mail, encode, logo_part
+from quorate_office.mail.message import Mail, logo_part
 from quorate_office.mail.outbox import Outbox
 from quorate_office.mail.pacing import Pacer, estimate_s
 from quorate_office.mail.planner import Plan as Plan
@@ -55,9 +55,9 @@ from quorate_office.mail.queue import PENDING, Delivery, Kind, MailQueue, State
 from quorate_office.mail.reminders import MAX_REMINDERS as MAX_REMINDERS
 from quorate_office.mail.reminders import Reminders
 from quorate_office.mail.runs import Runs
-from quorate_office.mail.sending import Ending, Progress, SendLoop, Write
+from quorate_office.mail.sending import Ending, Progress, SendLoop
 from quorate_office.mail.tracking import Tracking
-from quorate_office.organisation.mail_account import parse_email
+from quorate_office.mail.writer import Writer
 from quorate_office.publishing import describe_sealed
 from quorate_office.roll.credentials import CodeList, Letter, open_codes
 from quorate_office.roll.directory import Directory
@@ -296,7 +296,8 @@ class Mailer(Carrier, Reminders, Tracking):
         subject = find_subject(client, request.election, request.kind, language, codes)
         if not subject.is_verified:
             subject = replace(subject, is_verified=is_set_up_in(self._folder, subject.election))
-        return _Voters(subject, address_book(client, codes, subject.election))
+        is_final = subject.publication is not None
+        return _Voters(subject, address_book(client, codes, subject.election, is_final=is_final))
 
     def _find_voters(self, client: Client, request: Request, *, is_whole: bool = False) -> _Voters:
         """Find the audience.
@@ -399,7 +400,7 @@ class Mailer(Carrier, Reminders, Tracking):
                 return Ending.STOPPED, batch or 0
             if plan.batch is None:  # make the new batch's mark, so that its first summary is quick
                 Planner(queue, request, audience).outdated_voters(book, saved_batch)
-            write = self._mail_writer(queue, request.kind, voters, plan.composer)
+            writer = self._mail_writer(queue, request.kind, voters, plan.composer)
             account = self._account(audience.election)
             ledger = Ledger(queue, is_shared=is_shared)
             if is_shared and not plan.is_practice:
@@ -408,7 +409,7 @@ class Mailer(Carrier, Reminders, Tracking):
                 ending = loop.run(
                     ledger,
                     plan.pending,
-                    write=write,
+                    writer=writer,
                     pacer=Pacer(account, queue.handovers(time.time(), account.daily_limit or 1)),
                     until=time.time() + REPLAN_S,
                     already_sent=queue.counts(saved_batch)[State.SENT],
@@ -417,25 +418,16 @@ class Mailer(Carrier, Reminders, Tracking):
 
     def _mail_writer(
         self, queue: MailQueue, kind: Kind, voters: _Voters, default_composer: Composer
-    ) -> Write:
-        """Return the function that writes each delivery's mail, in its voter's language."""
+    ) -> Writer:
+        """Return the writer of each delivery's mail, in its voter's language."""
         audience, book = voters
-        letters = {letter.name: letter for letter in audience.letters}
-        sender = self._sender(audience.election)
         words = Words(*queue.words(audience.election.name, kind))
-        composer_in = cache(partial(self.composer, audience, kind, words))
 
-        def write(delivery: Delivery) -> tuple[str, bytes] | None:
-            letter = letters[delivery.voter]
-            if not book.is_current(letter):
-                return None
-            address = parse_email(delivery.address)
-            language = book.language(letter)
-            composer = composer_in(language) if language else default_composer
-            mail = composer.compose(letter, address, addressee=book.addressee(letter))
-            return mail.to, encode(mail, sender, delivery.token, composer.language)
+        @cache
+        def composer_in(language: str) -> Composer:
+            return self.composer(audience, kind, words, language) if language else default_composer
 
-        return write
+        return Writer(book, audience.letters, self._sender(audience.election), composer_in)
 
     def _save_plan(
         self, queue: MailQueue, request: Request, audience: Audience, batch: int | None, run: str

@@ -12,6 +12,7 @@ from base64 import encodebytes
 from binascii import b2a_qp
 from email.header import Header
 from email.utils import formatdate, quote
+from functools import lru_cache
 from pathlib import Path
 from typing import NamedTuple
 
@@ -123,6 +124,7 @@ def _is_plain(text: str) -> bool:
     return text.isascii() and "=?" not in text and len(text) < _MAX_LINE_BYTES // 2
 
 
+@lru_cache(maxsize=16)  # most mails of a batch have the same subject and sender
 def _header(text: str, name: str) -> str:
     charset = "us-ascii" if _is_plain(text) else "utf-8"
     return Header(text, charset, maxlinelen=76, header_name=name).encode(linesep="\r\n")
@@ -131,7 +133,7 @@ def _header(text: str, name: str) -> str:
 def _part(subtype: str, text: str) -> str:
     """Return a part's headers and body. Plain ASCII stays readable, with its links unbroken."""
     encoding = "7bit"
-    longest_line = max(len(line) for line in text.split("\n"))
+    longest_line = max(map(len, text.split("\n")))
     if not text.isascii() or longest_line > _MAX_LINE_BYTES:
         encoding = "quoted-printable"
         text = b2a_qp(text.encode()).decode()

@@ -19,6 +19,7 @@ from collections import Counter, deque
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from enum import StrEnum
+from itertools import islice
 from threading import Event
 from typing import Any, NamedTuple, Protocol
 
@@ -33,12 +34,14 @@ from quorate_office.mail.replies import (
     finds_no_recipient,
     quotes_address,
 )
+from quorate_office.mail.writer import Writer
 
 RETRY_PAUSES_S = (1, 2, 4, 8, 15, 30)
 """Together a minute, which outlasts a provider's limit per minute."""
 MAX_DEFERRALS_IN_A_ROW = 50
 """More than that means that the server is throttling, so the pass ends."""
 MAX_UNKNOWN_IN_A_RUN = 2
+WRITTEN_AHEAD = 20
 MAX_REFUSALS_IN_A_ROW = 20
 """The run ends after so many refusals that may be the sender's fault."""
 _MAX_WRONG_ADDRESSES = 2
@@ -54,10 +57,6 @@ _STATE_AFTER = {
     Outcome.BLOCKED: State.WAITING,
     Outcome.REJECTED: State.WAITING,
 }
-
-
-Write = Callable[[Delivery], tuple[str, bytes] | None]
-"""Returns a delivery's recipient and content, or None if the voter has changed since the plan."""
 
 
 class Transport(Protocol):
@@ -129,15 +128,15 @@ class SendLoop:
         ledger: Ledger,
         deliveries: Iterable[Delivery],
         *,
-        write: Write,
+        writer: Writer,
         pacer: Pacer,
         until: float,
         already_sent: int = 0,
     ) -> Ending | None:
         """Send `deliveries`. Returns None for the caller to plan again.
 
-        That happens at the time `until`, and when `write` finds a change. `already_sent` counts the
-        batch's mails that the server has taken before.
+        That happens at the time `until`, and when `writer` finds a change. `already_sent` counts
+        the batch's mails that the server has taken before.
         """
         ordered = sorted(deliveries, key=lambda delivery: delivery.attempts)
         self._update(left=len(ordered), resume_at=0.0)
@@ -148,7 +147,7 @@ class SendLoop:
         self._not_found = {}
         self._unrelayed = {}
         try:
-            ending = self._send_all(ledger, pending, write, pacer, until)
+            ending = self._send_all(ledger, pending, writer, pacer, until)
             if ending in {Ending.DONE, Ending.DEFERRED}:
                 ending = self._conclude(ledger)
             ledger.settle()
@@ -178,7 +177,7 @@ class SendLoop:
         self,
         ledger: Ledger,
         pending: deque[Delivery],
-        write: Write,
+        writer: Writer,
         pacer: Pacer,
         until: float,
     ) -> Ending | None:
@@ -192,8 +191,9 @@ class SendLoop:
                 if self._is_replan_due(until) or ledger.is_stale:
                     return None
                 ledger.prepare(pending, pacer)
+                _write_ahead(writer, pending, pacer)
                 delivery = pending.popleft()
-                mail = write(delivery)
+                mail = writer.take(delivery)
                 if mail is None:
                     return None
                 recipient, content = mail
@@ -330,3 +330,10 @@ class SendLoop:
     def _update(self, **changes: Any) -> None:  # noqa: ANN401 - fields' values
         self.progress = self.progress._replace(**changes)
         self._report(self.progress)
+
+
+def _write_ahead(writer: Writer, pending: deque[Delivery], pacer: Pacer) -> None:
+    """Write the next mail, unless that is done, and those that the limits let follow it soon."""
+    if not writer.has_written(pending[0]):
+        allowed = pacer.allows_within(CLAIM_S, WRITTEN_AHEAD, time.time())
+        writer.write(list(islice(pending, allowed)))

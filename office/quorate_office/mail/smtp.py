@@ -6,7 +6,6 @@ Rule 2. MAIL, RCPT and DATA are separate steps. `smtplib.sendmail` raises the sa
 Rule 3. No reply or error that leaves this module contains the password or a token.
 """
 
-import re
 import smtplib
 import ssl
 from base64 import b64encode
@@ -41,8 +40,6 @@ _WILL_FORWARD = 251
 _CHALLENGE = 334
 _SEND_BODY = 354
 _FAILURE_CODES = range(400, 600)
-_LEADING_DOT = re.compile(rb"(?m)^\.")
-"""A line with only a dot ends the body, so leading dots are doubled (RFC 5321 section 4.5.2)."""
 
 Reply = tuple[int, bytes | str]
 """A server's code and text, as smtplib returns them."""
@@ -127,9 +124,10 @@ class SmtpTransport:
         before_body()
         self._body_sent = True
         _set_timeout(smtp, FINAL_REPLY_TIMEOUT_S)
-        smtp.send(_LEADING_DOT.sub(b"..", content) + b".\r\n")
-        reply = self._expect(Step.DATA, smtp.getreply(), _OK)
-        return Attempt(Outcome.SENT, reply)
+        smtp.send(_double_leading_dots(content) + b".\r\n")
+        reply = smtp.getreply()
+        self._expect(Step.DATA, reply, _OK)
+        return Attempt(Outcome.SENT, self._text(reply))
 
     def _open(self, *, plain: bool = False, is_retry: bool = False) -> smtplib.SMTP:
         """Connect, secure the connection unless it is to be `plain`, and log in.
@@ -225,12 +223,12 @@ class SmtpTransport:
         )
         raise LocalError(Message(problem, code="mail-token-refused", reply=text))
 
-    def _expect(self, step: Step, reply: Reply, *codes: int) -> str:
-        """Return the reply as a line if it has one of `codes`, or else end the attempt."""
+    def _expect(self, step: Step, reply: Reply, *codes: int) -> None:
+        """End the attempt, unless the reply has one of `codes`."""
         code = reply[0]
-        text = self._text(reply)
         if code in codes:
-            return text
+            return
+        text = self._text(reply)
         if code not in _FAILURE_CODES:
             raise smtplib.SMTPException(f"unexpected reply: {text}")
         if problem := exchange_problem(text, self._sender):
@@ -278,6 +276,12 @@ class SmtpTransport:
             self._smtp.close()
         self._smtp = None
         self._mails_on_connection = 0
+
+
+def _double_leading_dots(content: bytes) -> bytes:
+    """Keep a line with only a dot from ending the body (RFC 5321 section 4.5.2)."""
+    doubled = content.replace(b"\n.", b"\n..")
+    return b"." + doubled if content.startswith(b".") else doubled
 
 
 def _is_permanent_failure(reply: Reply) -> bool:

@@ -4,7 +4,7 @@ The name and the code are in the URL fragment. Browsers do not send that, so no 
 The query says only that this is a personal link, so the page can tell if the fragment was lost.
 """
 
-from urllib.parse import quote, urlencode
+from urllib.parse import quote
 
 from quorate_office.roll.credentials import Letter
 from quorate_proto.signing.codes import derive_ballot_store
@@ -67,4 +67,4 @@ def _join(page: str, query: str, fragment: str) -> str:
 
 def _encode(**fields: str) -> str:
     """Return the fields that are not empty, encoded for a query or a fragment."""
-    return urlencode({name: value for name, value in fields.items() if value}, quote_via=quote)
+    return "&".join(f"{name}={quote(value, safe='')}" for name, value in fields.items() if value)

@@ -1,0 +1,78 @@
+"""Writes a batch's mails, several ahead of the one that is being sent.
+
+Writing many in a row takes a third less CPU than writing each between two waits for the server.
+
+Rule 1. Whether a voter's address and code still hold is checked just before each mail leaves.
+Rule 2. A written mail is used once, and within KEPT_S. So its date and language are recent.
+"""
+
+import time
+from collections.abc import Callable, Iterable, Sequence
+from typing import NamedTuple
+
+from quorate_office.letters.recipients import AddressBook
+from quorate_office.mail.compose import Composer
+from quorate_office.mail.message import Mail, Sender, encode
+from quorate_office.mail.queue import Delivery
+from quorate_office.organisation.mail_account import parse_email
+from quorate_office.roll.credentials import Letter
+
+KEPT_S = 5.0
+
+
+class Written(NamedTuple):
+    """A mail as the server gets it."""
+
+    recipient: str
+    content: bytes
+
+
+class Writer:
+    """The mails of one round of a run.
+
+    Args:
+        book: has the voters as they are now.
+        letters: the voters as they were planned.
+        sender: whom the mails come from.
+        composer_in: returns the composer for a voter's own language, which may be "".
+    """
+
+    def __init__(
+        self,
+        book: AddressBook,
+        letters: Iterable[Letter],
+        sender: Sender,
+        composer_in: Callable[[str], Composer],
+    ) -> None:
+        self._book = book
+        self._letters = {letter.name: letter for letter in letters}
+        self._sender = sender
+        self._composer_in = composer_in
+        self._written: dict[str, Written] = {}  # by token
+        self._expires_at = 0.0
+
+    def has_written(self, delivery: Delivery) -> bool:
+        """Return whether a mail is ready to be taken."""
+        return delivery.token in self._written and time.monotonic() < self._expires_at
+
+    def write(self, deliveries: Sequence[Delivery]) -> None:
+        """Write some mails, in place of those that were not taken."""
+        self._expires_at = time.monotonic() + KEPT_S
+        self._written = {}
+        composed = [self._compose(delivery) for delivery in deliveries]
+        for delivery, (mail, language) in zip(deliveries, composed, strict=True):
+            content = encode(mail, self._sender, delivery.token, language)
+            self._written[delivery.token] = Written(mail.to, content)
+
+    def take(self, delivery: Delivery) -> Written | None:
+        """Return a written mail, or None if its voter has changed since the plan."""
+        written = self._written.pop(delivery.token)
+        return written if self._book.is_current(self._letters[delivery.voter]) else None
+
+    def _compose(self, delivery: Delivery) -> tuple[Mail, str]:
+        """Return a mail, and its language."""
+        letter = self._letters[delivery.voter]
+        composer = self._composer_in(self._book.language(letter))
+        address = parse_email(delivery.address)
+        mail = composer.compose(letter, address, addressee=self._book.addressee(letter))
+        return mail, composer.language
