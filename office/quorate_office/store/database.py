@@ -71,7 +71,7 @@ class _Thread(local):
 
 _thread = _Thread()
 _CLOSED = sqlite3.connect(":memory:", check_same_thread=False)
-"""Takes the place of a connection that a closed store has passed on."""
+"""The connection of a store that is not open yet, or has passed its own on."""
 _CLOSED.close()
 
 
@@ -98,6 +98,7 @@ class Store:
         self.folder = folder
         self.path = folder / STORE_FILE
         self._lock = RLock()
+        self._database: sqlite3.Connection = _CLOSED
         self._identity: tuple[int, ...] | None = None  # of the file, while it is open
         if not copy and (folder / _REPLACEMENT).exists() and os.access(folder, os.W_OK):
             with replacing(folder):  # finishes what was begun
