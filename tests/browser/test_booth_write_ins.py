@@ -16,7 +16,9 @@ from quorate_counting.doubts import Doubts, assess
 from quorate_counting.paper import complete, offered
 from quorate_counting.write_ins import CountInput, list_spellings, recount, with_new_names
 from quorate_counting.written_names import check_name, tidy_name, with_written
-from support.browsers.booth import Booth, serving
+from support.browsers.booth import Booth, BoothError, serving
+from support.sealed import written_in
+from support.trust.versions import FOLDER
 
 pytestmark = pytest.mark.long
 
@@ -48,6 +50,15 @@ return JSON.stringify(await Promise.all(JSON.parse(given.cases).map(async (each)
     reviewed && (await judge(question, reviewed, each.doubts)),
   ];
 })));
+"""
+CHECK_COUNT = """
+const { checkCount } = await import("/audit/recount.js");
+const reader = await t.openRecord(given.record, () => {});
+const steps = await t.readSteps(reader);
+const signed = { definition: t.toBase64(reader.definition.e), questions: steps.outcome.questions };
+const page = { ...signed, voted: steps.board.rows.length, write_ins: given.reviewed };
+await checkCount(reader, steps, JSON.stringify(page));
+return reader.findings.map(({ code }) => code);
 """
 SHOW_FORM = """async (question) => {
   const { loadCatalogues } = await import("/ui/i18n.js");
@@ -196,6 +207,24 @@ def test_counts_reviews_and_doubts_are_those_of_python(booth: Booth, size: int) 
     for (case, expected), results in zip(pairs, json.loads(found), strict=True):
         assert results == expected, json.dumps(case)
     assert {reviewed is None for _, (_, reviewed) in pairs} == {True, False}
+
+
+@pytest.mark.parametrize("name", ["nodes review write-ins", "a review invents votes"])
+def test_the_voters_check_believes_no_unsigned_or_miscounted_review(booth: Booth, name) -> None:
+    forgery = written_in.WRONG[name]
+    assert booth.run(CHECK_COUNT, record=forgery.record()) == [forgery.code]
+
+
+def test_the_voters_check_believes_no_review_that_the_record_lacks(booth: Booth) -> None:
+    reviewed, earlier = (
+        (FOLDER / f"version-5-write-ins{ending}.qrecord").read_bytes()
+        for ending in ("", "-unreviewed")
+    )
+    invented = {"chair": {"counts": [0, 9]}}
+    assert booth.run(CHECK_COUNT, record=reviewed) == []
+    assert booth.run(CHECK_COUNT, record=reviewed, reviewed=invented) == ["result-other"]
+    with pytest.raises(BoothError, match="record-unreadable"):  # its server may only be behind
+        booth.run(CHECK_COUNT, record=earlier, reviewed=invented)
 
 
 def test_a_written_name_never_silently_overrules_a_tick(page: Page) -> None:
