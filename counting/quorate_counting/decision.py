@@ -202,7 +202,8 @@ def runoff_question(question: Question, result: Result) -> Question:
     if not candidates:
         raise ValueError(f"question {question.id} needs no run-off")
     seats = question.seats - len(result.elected)
-    narrowed = replace(with_candidates(question, candidates), seats=seats, min=1, write_ins=False)
+    listed_only = replace(question, write_ins=False)
+    narrowed = replace(with_candidates(listed_only, candidates), seats=seats, min=1)
     was_stopped_by_tie = tie is not None and tie.step != "elect"
     if question.default_option or was_stopped_by_tie:
         return narrowed
@@ -240,13 +241,14 @@ def with_candidates(question: Question, candidates: Sequence[int]) -> Question:
     list_sizes: tuple[int, ...] = ()
     if question.list_sizes:
         list_sizes = tuple(question.list_sizes[choice] for choice in choices)
+    unlisted = question.seats if question.write_ins else 0
 
     return replace(
         question,
         choices=names,
         details=details,
-        min=min(question.min, len(names)),
-        max=min(question.max, len(names)),
+        min=min(question.min, len(names) + question.max_write_ins),
+        max=min(question.max, len(names) + unlisted),
         ratios=tuple((name, ratio) for name, ratio in question.ratios if name in names),
         list_sizes=list_sizes,
     )

@@ -5,7 +5,7 @@ This module finds out who votes, in which election and how, and asks for anythin
 """
 
 import os
-from collections.abc import Generator
+from collections.abc import Generator, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -36,6 +36,7 @@ from quorate_client import NotFound, VoterKey, new_request_id
 from quorate_client.files.ballot_file import SavedBallot, read_ballot
 from quorate_client.sealed.files import is_sealed_ballot
 from quorate_common.sample_members import is_practice
+from quorate_counting.written_names import tidy_name
 
 _CODES_FILE = "letters.csv"  # the office's constant is slow to import
 
@@ -68,6 +69,15 @@ def vote(  # noqa: PLR0913 - one argument per option
         Path | None,
         file_option(
             "--choice-from", "Read your choice from this file, or from standard input with -."
+        ),
+    ] = None,
+    write_ins: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--write-in",
+            metavar="NAME",
+            help="A name that is not on the ballot, if it allows write-ins. Repeatable. Others can "
+            'see it as they can CHOICE. With --answers, write {"write_in": "Zoe"} there instead.',
         ),
     ] = None,
     answers_from: Annotated[
@@ -138,7 +148,8 @@ def vote(  # noqa: PLR0913 - one argument per option
     ]
     if len(set(answer_sources)) > 1:
         raise typer.BadParameter("give the choice, --choice-from or --answers: one of them")
-    source = BallotSource(choice, choice_from, answers_from, review=not yes)
+    names = _check_write_ins(write_ins or (), answers_from or choice_from)
+    source = BallotSource(choice, choice_from, answers_from, review=not yes, write_ins=names)
     ballot_id = request_id(request_id_hex)
     follow_up = FollowUpCommands(
         flags=settings.flags(),
@@ -170,6 +181,15 @@ def vote(  # noqa: PLR0913 - one argument per option
         else:
             arguments = _VoteArguments(election, voter, fingerprint, ballot_id, sample)
             _vote(settings, arguments, source, follow_up)
+
+
+def _check_write_ins(names: Sequence[str], file: Path | None) -> Sequence[str]:
+    """Return the names of --write-in. An empty one would silently drop out of the ballot."""
+    if names and file is not None:  # the command for a retry names the file, but no answer
+        raise typer.BadParameter("--write-in cannot join a file; put all names into --answers")
+    if not all(map(tidy_name, names)):
+        raise typer.BadParameter("must not be empty", param_hint="--write-in")
+    return names
 
 
 @dataclass(frozen=True, slots=True)

@@ -17,6 +17,7 @@ from quorate_cli.options.common import Settings, check_name
 from quorate_cli.output import console
 from quorate_cli.output.ballots import notice_lines
 from quorate_cli.output.outcomes import Rejected, rejected
+from quorate_cli.output.questions import WRITE_IN_NOTICE
 from quorate_cli.output.times import format_time
 from quorate_client import (
     Client,
@@ -34,6 +35,7 @@ from quorate_counting.definition import Definition
 from quorate_counting.naming import contains_digits, find_choice, read_vote
 from quorate_counting.paper import offered
 from quorate_counting.registry import PLURALITY
+from quorate_counting.written_names import split_answer
 
 MAX_LISTED_ELECTIONS = 1000
 """The page size with which a voter's own elections are listed."""
@@ -69,18 +71,23 @@ def choice_by_number(question: Question, typed: str, withdrawn: Collection[int])
 
 @dataclass(frozen=True, slots=True)
 class BallotSource:
-    """The source of a ballot's answers: one of these three, or the terminal if all are None."""
+    """The source of a ballot's answers: one of the first three, or else the terminal.
+
+    `write_ins` has written names, beside a single choice or without one.
+    """
 
     choice: str | None = None
     choice_from: Path | None = None
     answers_from: Path | None = None
     review: bool = True
     """Whether answers from the terminal are shown and confirmed before they are cast."""
+    write_ins: Sequence[str] = ()
 
     @property
     def is_given(self) -> bool:
         """Whether the answers are given, so no prompt is needed."""
-        return (self.choice, self.choice_from, self.answers_from) != (None, None, None)
+        sources = (self.choice, self.choice_from, self.answers_from)
+        return sources != (None, None, None) or bool(self.write_ins)
 
     def fill_in(
         self, settings: Settings, election: str, by: VoterKey, *, repeated: bool
@@ -90,7 +97,7 @@ class BallotSource:
         Raises Rejected before prompting if the ballot would be too early, too late or a second one.
         A `repeated` request skips this check, since the first may have been in time.
         """
-        choice = self._given_choice()
+        choice = None if self.write_ins else self._given_choice()
         if choice is not None:
             if not repeated:
                 _check_choice(settings, election, choice)
@@ -102,7 +109,7 @@ class BallotSource:
             definition = details.definition
             if not self.is_given and not repeated:
                 _check_may_still_vote(client, election, definition, by)
-            if self.answers_from is None:
+            if not self.is_given:
                 _introduce(details, repeated=repeated)
             console.print_note(*notice_lines(details))
             _warn_of_rare_weight(definition)
@@ -123,6 +130,8 @@ class BallotSource:
     ) -> Answers:
         """Return the answers to all questions. If none were given, ask for them."""
         choice = self._given_choice()
+        if self.write_ins:
+            return _parse_write_ins(questions, choice, self.write_ins, paper)
         if choice is not None:
             return _parse_single_choice(questions, choice, paper)
         if self.answers_from is not None:
@@ -173,6 +182,24 @@ def _parse_single_choice(questions: Sequence[Question], choice: str, paper: Pape
         raise rejected("CHOICE_NOT_FOUND") from None
 
 
+def _parse_write_ins(
+    questions: Sequence[Question], choice: str | None, names: Sequence[str], paper: Paper
+) -> Answers:
+    """Return the vote with these written names, and perhaps one listed choice."""
+    if len(questions) > 1:
+        raise LocalError(f"there are {len(questions)} questions; --answers FILE takes all")
+    question = questions[0]
+    if not question.write_ins:
+        raise LocalError("this ballot takes no write-ins; nothing was sent")
+    entries: list[object] = [{"write_in": name} for name in names]
+    if choice is not None:
+        entries.append(choice_by_number(question, choice, paper.withdrawn_from(question)))
+    try:
+        return _parse_answers(questions, {question.id: entries}, paper)
+    except ValueError as error:
+        raise LocalError(f"{error}; nothing was sent") from None
+
+
 def _read_answers_file(questions: Sequence[Question], file: Path, paper: Paper) -> Answers:
     try:
         answers = parse_json(prompts.read_text(file), object_pairs_hook=_reject_duplicates)
@@ -193,6 +220,8 @@ def _parse_answers(questions: Sequence[Question], answers: object, paper: Paper)
     vote = read_vote(relaxed_questions, answers)
     if paper.names_withdrawn(questions, vote):
         console.warn("the ballot names a candidate who has withdrawn; it is counted without them")
+    if any(split_answer(answer)[1] for answer in vote):
+        console.print_note(WRITE_IN_NOTICE)
     completed = paper.completed(questions, vote)
     for question, answer in zip(questions, completed, strict=True):
         if check(question, answer):  # no cumulative vote was left to reach the minimum with
@@ -236,7 +265,9 @@ def _shortest_form(definition: Definition, vote: Answers) -> tuple[str | None, A
     )
     if not is_single_choice or not vote[0]:
         return None, vote
-    [choice] = cast("tuple[int, ...]", vote[0])
+    [choice] = cast("tuple[int | str, ...]", vote[0])
+    if isinstance(choice, str):  # a written name
+        return None, vote
     return question.choices[choice], None
 
 

@@ -6,7 +6,7 @@ them, a different mark is used.
 
 An answer refers to choices by their index in the question. It has one of three forms:
 
-- choosing: the chosen indices, in ascending order;
+- choosing: the chosen indices, in ascending order, and then any written names;
 - ranking: the ranks, best first, each with the indices that share it;
 - scoring: a score for each choice, or its cumulative votes.
 
@@ -24,7 +24,13 @@ from quorate_cli.options.prompts import ask
 from quorate_cli.output import console
 from quorate_cli.output.ballots import notice_lines
 from quorate_cli.output.elections import withdrawal_lines
-from quorate_cli.output.questions import detail_lines, explanation_lines, prose_lines, yes_no_words
+from quorate_cli.output.questions import (
+    WRITE_IN_NOTICE,
+    detail_lines,
+    explanation_lines,
+    prose_lines,
+    yes_no_words,
+)
 from quorate_cli.output.widths import fit_width
 from quorate_client import NotDone, NotFound
 from quorate_client.models import count_ballot_changes
@@ -38,6 +44,7 @@ from quorate_counting.naming import (
 )
 from quorate_counting.paper import display_order, offered
 from quorate_counting.questions import YES_GRADE
+from quorate_counting.written_names import check_name, split_answer, tidy_name, with_written
 
 _QUESTION_WIDTH = 32  # columns of a question in the review
 _NO_SCORE = -1
@@ -127,7 +134,7 @@ def _ask_question(question: Question, title: str, paper: Paper) -> Answer:
         console.print_note(f"{question.choices[choice]} has withdrawn and cannot be chosen.")
 
     order = display_order(question, paper.seed, withdrawn)
-    if not order:
+    if not order and not question.write_ins:
         return ()
     details = tuple(question.details[choice] for choice in order) if question.details else ()
     displayed = replace(
@@ -140,6 +147,8 @@ def _ask_question(question: Question, title: str, paper: Paper) -> Answer:
         answer = _ask_cumulative_votes(displayed, prompt)
     elif question.kind == "scoring":
         answer = _ask_scores(displayed, prompt)
+    elif question.write_ins:
+        answer = _ask_with_write_ins(displayed, prompt)
     else:
         answer = _ask_choices(displayed, prompt)
     return _in_ballot_order(question, answer, order)
@@ -161,7 +170,8 @@ def _in_ballot_order(question: Question, answer: Answer, order: Sequence[int]) -
         return tuple(sorted(order[position] for position in positions))
 
     if question.kind == "choosing":
-        return to_indices(cast("tuple[int, ...]", answer))
+        positions, written_names = split_answer(answer)
+        return with_written(to_indices(positions), written_names)
     return tuple(to_indices(rank) for rank in cast("_Ranks", answer))
 
 
@@ -211,10 +221,60 @@ def _ask_choices(question: Question, prompt: _Prompt) -> Answer:
         console.print_note(f"{problem}; nothing was sent")
 
 
+def _ask_with_write_ins(question: Question, prompt: _Prompt) -> Answer:
+    """Ask for choices, and for the names to write in, until the answer is valid.
+
+    A mark asks for each name, so that a misspelt candidate never becomes a write-in.
+    """
+    labels = _choice_labels(question.choices)
+    mark = _unused_mark("w", question.choices)
+    for label, choice in zip(labels, question.choices, strict=True):
+        console.print_note(f"  {label}  {choice}")
+    repeat_hint = f"; type {mark} once for each" if question.max_write_ins > 1 else ""
+    console.print_note(f"  {mark}  (write in another name{repeat_hint})")
+    labels.append(mark)
+    mark_position = len(question.choices)
+
+    while True:
+        typed = prompt(_choices_prompt_text(question, labels))
+        if question.blank and typed == _blank_mark(question.choices):
+            return ()
+        ranks = _parse_ranks(typed, labels, question)
+        if ranks is None:
+            console.print_note(f"{typed!r} is not on the ballot; to write a name in, type {mark}")
+            continue
+        positions = [position for rank in ranks for position in rank]
+        chosen = sorted(position for position in positions if position != mark_position)
+        name_count = positions.count(mark_position)
+        # Placeholders show a wrong number of choices before the voter types any name.
+        placeholders = [str(number) for number in range(name_count)]
+        problem = check(question, with_written(chosen, placeholders))
+        if not problem:
+            return with_written(chosen, _ask_names(name_count))
+        console.print_note(f"{problem}; nothing was sent")
+
+
+def _ask_names(count: int) -> list[str]:
+    """Ask for so many different, valid names."""
+    if count:
+        console.print_note(WRITE_IN_NOTICE)
+    names = list[str]()
+    while len(names) < count:
+        name = tidy_name(ask("the name to write in: "))
+        if problem := check_name(name):
+            console.print_note(problem)
+        elif name in names:
+            console.print_note("you have written that name already")
+        else:
+            names.append(name)
+    return names
+
+
 def _choices_prompt_text(question: Question, labels: Sequence[str]) -> str:
     blank_hint = f"; {_blank_mark(question.choices)} for blank" if question.blank else ""
     if question.kind == "choosing" and question.max == 1:
-        return f"your choice ({labels[0]} to {labels[-1]}{blank_hint}): "
+        span = "a number or " if question.write_ins else f"{labels[0]} to "
+        return f"your choice ({span}{labels[-1]}{blank_hint}): "
 
     count = f"{question.min} to {question.max}"
     if question.min == question.max:

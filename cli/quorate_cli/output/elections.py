@@ -154,6 +154,8 @@ def _instructions(question: Question) -> str:
             parts.append(f"{question.seats} are elected")
     if question.counting_method is not PLURALITY:
         parts.append(question.method)
+    if question.write_ins:
+        parts.append("voters may write in other names")
     if not question.blank:
         parts.append("it must be answered")
     if question.shuffle:

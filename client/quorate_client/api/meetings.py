@@ -42,6 +42,7 @@ from quorate_client.meeting_models import (
     VoteState,
 )
 from quorate_client.models import ActionOutcome, PutRollBatchOutcome
+from quorate_client.padding import padded_length
 from quorate_client.tokens import Credential, VoterKey
 from quorate_client.validation import MAX_PAGE_SIZE
 from quorate_common.data_format import DataFormat
@@ -281,7 +282,7 @@ class MeetingsApi(RollApi, AdminApi):
         Without a `name`, it is called MEETING-1, MEETING-2 and so on. `position` is its place on
         the agenda, from 1. With 0, a new vote comes last and a reworded one stays.
         """
-        validation.answer_order(draft.questions)
+        _check_draft(draft)
         stored_meeting = await self._find_meeting(meeting, act_id)
         if stored_meeting is None:
             return VoteResult(ActionOutcome.MEETING_NOT_FOUND)
@@ -712,3 +713,10 @@ def _parse_my_meeting(mine: pb.MyMeeting) -> MyMeeting:
         needs_other_code=mine.needs_other_code,
         is_guest=mine.is_guest,
     )
+
+
+def _check_draft(draft: VoteDraft) -> None:
+    """Raise LocalError for a vote that the nodes would store, and that could not be opened."""
+    validation.answer_order(draft.questions)
+    if draft.secret:
+        padded_length(draft.questions)  # only for its refusal

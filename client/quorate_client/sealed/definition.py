@@ -26,6 +26,7 @@ from cryptography.hazmat.primitives.serialization import Encoding
 
 from quorate_client.errors import LocalError, local_error
 from quorate_client.models import SealedTerms, WrittenElection
+from quorate_client.padding import padded_length
 from quorate_counting.definition import LASTING_CODES, MEMBERS, default_latecomers
 from quorate_counting.definition import Definition as PlainDefinition
 from quorate_counting.questions import Question
@@ -45,13 +46,10 @@ from quorate_record.formats.charter import Charter
 from quorate_record.formats.definition import (
     ID_BYTES,
     MAX_CLASSES,
-    MAX_PADDED,
     OFFICER,
-    PADDED_STEP,
     Definition,
     Trustee,
     WeightClass,
-    max_ballot_bytes,
     needs_weights,
     small_in_meeting,
     weight_classes,
@@ -142,7 +140,7 @@ def build_definition(
         opening_days=terms.opening_days,
         opens_us=plain.opens_us or this_minute_us,
         other_cas=facts.other_cas,
-        padded=_padded_length(questions),
+        padded=padded_length(questions),
         page=terms.page,
         questions=questions,
         reissues=reissues,
@@ -293,7 +291,7 @@ def build_secret_vote(  # noqa: PLR0913 - a released signature
         opening_days=terms.opening_days,
         opens_us=0,  # it opens when it is announced, whatever any clock says
         other_cas=facts.other_cas,
-        padded=_padded_length(questions),
+        padded=padded_length(questions),
         page=b"",
         paper_s=asked.paper_s,
         questions=questions,
@@ -447,18 +445,6 @@ def _check_class_count(count: int) -> None:
             "group voters into bands of equal weight"
         )
         raise local_error(text, code="too-many-weights", count=count, most=MAX_CLASSES)
-
-
-def _padded_length(questions: Sequence[Question]) -> int:
-    """Return the length to which every ballot is padded, so that its length reveals no vote."""
-    longest = max_ballot_bytes(questions)
-    if longest > MAX_PADDED:
-        raise local_error(
-            f"a ballot can have {longest} bytes, and {MAX_PADDED} are allowed: ask fewer "
-            "questions, or give them fewer choices",
-            code="ballot-too-long",
-        )
-    return math.ceil(longest / PADDED_STEP) * PADDED_STEP
 
 
 def _normalize_question(question: Question) -> Question:

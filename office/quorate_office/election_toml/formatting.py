@@ -68,6 +68,8 @@ def question_settings(question: Question) -> Table:
     """
     method = question.counting_method
     most = len(question.choices)
+    if question.write_ins:
+        most += question.seats
     if method.one_choice:
         most = 1
     elif method.max_is_seats:

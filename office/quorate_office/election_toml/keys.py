@@ -56,6 +56,7 @@ _SYNONYMS = {
     "statement": ("bio", "description", "text"),
     "text": ("name", "prompt", "question", "title"),
     "votes": ("max_votes", "total_votes", "votes_per_voter"),
+    "write_ins": ("allow_write_ins", "other", "write_in_candidates"),
 }
 """Words that people try for a key, and that are not spelled like it."""
 DETAILS_HEADING = '[questions.details."Ann Archer"]'

@@ -15,6 +15,7 @@ from unicodedata import normalize
 from quorate_client import LocalError, WrittenElection
 from quorate_client.files.io import read_file
 from quorate_client.models import DAY_S
+from quorate_client.padding import padded_length
 from quorate_client.validation import parse_duration, parse_time
 from quorate_common.files.parsing import ParseError, decode_text, parse_toml
 from quorate_common.messages import Message, message_of
@@ -56,7 +57,8 @@ def read_draft_file(path: Path) -> WrittenElection:
 def parse_draft_table(table: Table, folder: Path | None = None) -> WrittenElection:
     """Like `parse_election_table`, for an election that is not announced yet.
 
-    It also refuses answers in the wrong order, which the file of an older election may have.
+    It also refuses answers in the wrong order, which the file of an older election may have, and a
+    secret ballot that would be too long.
     """
     written = parse_election_table(table, folder)
     for number, question in enumerate(written.definition.questions):
@@ -66,7 +68,21 @@ def parse_draft_table(table: Table, folder: Path | None = None) -> WrittenElecti
             place = ("questions", number, answers_field(question))
             reason = str(problem).partition(": ")[2]
             raise ElectionFileError(place, Message(reason, problem.code)) from None
+    if written.sealed is not None:
+        _check_ballot_fits(written.definition.questions)
     return written
+
+
+def _check_ballot_fits(questions: Sequence[Question]) -> None:
+    """Refuse a secret ballot that is too long, at its last question with write-ins, if any."""
+    try:
+        padded_length(questions)
+    except LocalError as error:
+        place: FieldPath = ("questions",)
+        for index, question in enumerate(questions):
+            if question.write_ins:
+                place = ("questions", index, "write_ins")
+        raise ElectionFileError(place, message_of(error)) from None
 
 
 def read_toml_file(path: Path, parse: Callable[[Table], T]) -> T:

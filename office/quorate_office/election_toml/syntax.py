@@ -48,6 +48,7 @@ _FLAGS = (
     "casting_vote",
     "no_opinion",
     "shuffle",
+    "write_ins",
 )
 _NUMBERS = (
     "seats",

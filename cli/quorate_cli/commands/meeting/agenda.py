@@ -40,6 +40,7 @@ from quorate_counting.publishing.rule_wording import (
     describe_vote_limits,
 )
 from quorate_office.agenda_numbers import renumbering_warning, vote_numbers
+from quorate_office.election_toml import question_settings
 from quorate_office.meetings import agenda, exclusions, weighting
 from quorate_office.meetings.rewording import plan_rewording
 from quorate_office.meetings.votes import draft_of, find_item, find_vote, title_for
@@ -92,6 +93,10 @@ MaxYesOption = Annotated[
         help="For yes-no-abstain: each voter's most yes votes, or 0 for no limit.",
     ),
 ]
+WriteInsOption = Annotated[
+    bool | None,
+    typer.Option("--write-ins/--no-write-ins", help="Whether voters may write in other names."),
+]
 MajorityOption = Annotated[
     str | None,
     typer.Option("--majority", metavar="SHARE", help='The votes needed, such as "at least 2/3".'),
@@ -141,6 +146,7 @@ def add(  # noqa: PLR0913 - a vote has that many properties
     votes: VotesOption = None,
     max_per_candidate: MaxPerCandidateOption = None,
     max_yes: MaxYesOption = None,
+    write_ins: WriteInsOption = None,
     majority: MajorityOption = None,
     base: BaseOption = None,
     casting_vote: Annotated[
@@ -169,15 +175,15 @@ def add(  # noqa: PLR0913 - a vote has that many properties
 
     Example: quorate meeting add agm "Who shall chair?" --candidate Ann --candidate Ben --secret
     """
-    limits = _limit_fields(votes, max_per_candidate, max_yes)
+    options = _ballot_fields(votes, max_per_candidate, max_yes, write_ins=write_ins)
     has_rules = any([candidates, seats, majority, casting_vote, secret, roll_call, exclude])
     has_weighting = weighted is not None or count_every_ballot is not None
-    if no_vote and (has_rules or has_weighting or method or limits):
+    if no_vote and (has_rules or has_weighting or method or options):
         raise typer.BadParameter("--no-vote takes no rules for a vote; leave them out")
     if amends and (position or no_vote):
         raise typer.BadParameter("--amends takes neither --position nor --no-vote")
     usual_method = "plurality" if candidates else "motion"
-    fields: dict[str, object] = {"id": "q1", "method": method or usual_method, **limits}
+    fields: dict[str, object] = {"id": "q1", "method": method or usual_method, **options}
     if casting_vote:
         fields["casting_vote"] = True
     question = _parse_question(fields | _question_fields(text, candidates, seats, majority, base))
@@ -231,6 +237,7 @@ def reword(  # noqa: PLR0913 - a vote has that many properties
     votes: VotesOption = None,
     max_per_candidate: MaxPerCandidateOption = None,
     max_yes: MaxYesOption = None,
+    write_ins: WriteInsOption = None,
     majority: MajorityOption = None,
     base: BaseOption = None,
     secret: Annotated[
@@ -255,9 +262,9 @@ def reword(  # noqa: PLR0913 - a vote has that many properties
 
     Example: quorate meeting reword agm 2 "Buy the field for at most 90,000 euros?"
     """
-    limits = _limit_fields(votes, max_per_candidate, max_yes)
-    changes = _question_fields(text, candidates, seats, majority, base) | limits
-    has_rules = any([candidates, seats, limits, majority, secret, roll_call, weighted, exclude])
+    options = _ballot_fields(votes, max_per_candidate, max_yes, write_ins=write_ins)
+    changes = _question_fields(text, candidates, seats, majority, base) | options
+    has_rules = any([candidates, seats, options, majority, secret, roll_call, weighted, exclude])
     find = find_vote if has_rules else find_item
     with settings.client() as client:
         meeting = client.get_meeting(name)
@@ -309,6 +316,8 @@ def _with_changed_question(vote: MeetingVote, changes: dict[str, object]) -> Vot
     fields = old.as_json()
     if "choices" in changes or "seats" in changes:
         fields.pop("max", None)  # it follows from both
+    elif "max" not in question_settings(old):
+        del fields["max"]  # it is the default, which also follows from write-ins
     new = _parse_question(fields | changes)
     if new.seats != old.seats:
         _warn_of_fixed_limit(new, changes)
@@ -436,12 +445,17 @@ def _question_fields(
     return {key: value for key, value in fields.items() if value}
 
 
-def _limit_fields(
-    votes: int | None, max_per_candidate: int | None, max_yes: int | None
+def _ballot_fields(
+    votes: int | None, max_per_candidate: int | None, max_yes: int | None, *, write_ins: bool | None
 ) -> dict[str, object]:
-    """Return the fields for the limits that the options give. None removes a field."""
-    given = {"votes": votes, "max_per_candidate": max_per_candidate, "max_yes": max_yes}
-    return {key: number or None for key, number in given.items() if number is not None}
+    """Return the fields that these options give. 0 and off give None, which removes a field."""
+    given = {
+        "votes": votes,
+        "max_per_candidate": max_per_candidate,
+        "max_yes": max_yes,
+        "write_ins": write_ins,
+    }
+    return {key: value or None for key, value in given.items() if value is not None}
 
 
 def _parse_question(fields: dict[str, object]) -> Question:

@@ -351,3 +351,44 @@ def test_too_many_yes_votes_are_asked_again(
     shown = capsys.readouterr().err
     assert "Ben (yes votes left: 1): " in shown
     assert "at most 2, not 3; nothing was sent" in shown
+
+
+@pytest.mark.parametrize(
+    ("typed_lines", "answer", "shown"),
+    [
+        (["1 3"], (0, 2), "w  (write in another name"),
+        (["w 2 w", "Zoe  Park", "Al"], (1, "Al", "Zoe Park"), "record shows what you write"),
+        (["Zoe", "w", "Zoe"], ("Zoe",), "to write a name in, type w"),
+        (["1 2 3 w", "1"], (0,), "nothing was sent"),
+        (["w w", "x" * 101, "Zoe", "Zoe", "Al"], ("Al", "Zoe"), "written that name already"),
+    ],
+)
+def test_names_are_written_in_only_after_their_mark(
+    monkeypatch: pytest.MonkeyPatch,
+    capsys: pytest.CaptureFixture[str],
+    typed_lines: list[str],
+    answer: tuple[int | str, ...],
+    shown: str,
+) -> None:
+    type_in(monkeypatch, *typed_lines, "yes")
+    question = board_question("plurality", write_ins=True)
+    assert ballot_prompts.fill_in([question], title="") == (answer,)
+    assert shown in capsys.readouterr().err
+
+
+def test_name_can_be_written_in_after_every_candidate_has_withdrawn(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    type_in(monkeypatch, "w", "Zoe", "yes")
+    question = board_question("plurality", write_ins=True, seats=1)
+    paper = ballot_prompts.Paper(withdrawn={"q1": (0, 1, 2)})
+    assert ballot_prompts.fill_in([question], title="", paper=paper) == (("Zoe",),)
+
+
+def test_write_in_option_joins_a_choice_where_the_ballot_allows_it() -> None:
+    source = BallotSource("Ben", write_ins=["Zoe"])
+    assert source.vote([board_question("plurality", write_ins=True)], title="") == ((1, "Zoe"),)
+    with pytest.raises(LocalError, match="takes no write-ins"):
+        source.vote([board_question("plurality")], title="")
+    with pytest.raises(LocalError, match="nothing was sent"):
+        source.vote([board_question("plurality", write_ins=True, seats=1)], title="")
