@@ -70,6 +70,8 @@ MESSAGES = {
     "AWAITS_CASTING_VOTE": (
         "a motion is tied, and waits for the chair's vote; see `quorate election casting-vote`"
     ),
+    "AWAITS_WRITE_INS": "write-ins could change the result; see `quorate election write-ins`",
+    "WRITE_INS_REVIEWED": "the write-ins have been reviewed, and that cannot be changed",
     "MEETING_NOT_ENDED": "it is a vote of a meeting that has not ended; see `quorate meeting end`",
     "RESULT_TOO_LARGE": "its result is too large to be kept without the ballots",
     "REASON_INVALID": "the reason is empty, or longer than 500 bytes",

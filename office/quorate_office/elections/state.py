@@ -52,6 +52,18 @@ class AnnouncedElection:
         return [question for question, result in counted if awaits_casting_vote(question, result)]
 
     @property
+    def may_review(self) -> bool:
+        """Whether it has write-ins that an officer can still review."""
+        if self.publication is None or self.is_deleted or self.stage == SealedStage.FINAL.name:
+            return False
+        return self.publication.has_unreviewed
+
+    @property
+    def awaits_review(self) -> bool:
+        """Whether the result has no decision until that review."""
+        return self.may_review and self.publication is not None and self.publication.awaits_review
+
+    @property
     def needs_runoff(self) -> bool:
         """Whether the result calls for a run-off. A meeting's chair holds those of its votes."""
         if self.details.election.meeting:

@@ -8,7 +8,7 @@ from starlette.testclient import TestClient
 from quorate_counting.questions import Question
 from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
-from quorate_web.desk.elections.election_form import read_questions
+from quorate_web.desk.elections.election_form import read_form, read_questions, with_questions
 from quorate_web.desk.elections.question_form import question_fields
 from quorate_web.desk.fields import FormError
 from support.fakes.fake_admin_cluster import OfficeStandIn
@@ -105,3 +105,29 @@ def test_new_draft_proposes_a_yes_vote_for_each_seat_until_the_officer_removes_i
     desk.post("/draft/write", data=filled)
     assert cluster.drafts["board"].questions[0].max_yes == 0
     assert "q0.limits_yes" not in shown(desk.get("/draft/edit?name=board").text)
+
+
+@pytest.mark.parametrize(("method", "most"), [("plurality", 4), ("approval", 5)])
+def test_reopened_question_keeps_its_write_ins_and_follows_the_seats(method, most):
+    stored = {"id": "q1", "text": "Who?", "choices": ["Ann"], "seats": 3, "method": method}
+    reopened = question_fields(Question.from_json(stored | {"write_ins": True}), {})
+    [question] = read_questions([reopened | {"seats": "4"}])
+    assert (question.max_write_ins, question.max) == (4, most)
+
+
+def test_write_ins_with_another_method_are_refused_at_their_box():
+    with pytest.raises(FormError) as raised:
+        read_questions([BOARD | CUMULATIVE | {"write_ins": "yes"}])
+    assert raised.value.errors[0].field == "q0.write_ins"
+
+
+def test_secret_ballot_without_room_for_its_write_ins_is_refused_when_it_is_saved():
+    election = {"title": "All", "name": "all", "groups": "g", "ends": "2100-01-01T00:00"}
+    filled = {name: [value] for name, value in (election | {"zone": "UTC"}).items()}
+    filled = with_questions(filled, [BOARD | {"seats": "20", "write_ins": "yes"}] * 2)
+    read_form({**filled, "sealed": ["no"]})
+    with pytest.raises(FormError) as raised:
+        read_form({**filled, "sealed": ["officer"]})
+    [error] = raised.value.errors
+    assert error.field == "q1.write_ins"
+    assert "no room for %(count)s write-ins" in error.message.text

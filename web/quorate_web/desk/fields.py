@@ -38,6 +38,7 @@ LABELS: Mapping[str, Text] = {
     "votes": lazy("Votes for each voter"),
     "max_per_candidate": lazy("Most votes for one candidate"),
     "max_yes": lazy("Most yes votes"),
+    "write_ins": lazy("Allow write-ins"),
     "top": lazy("Most points"),
     "grades": lazy("Grades"),
     "ties": lazy("If the votes leave a tie"),

@@ -17,6 +17,7 @@ CONTENTS = "/help/index.md"
 _SCREENS = {
     "guides/absent-members": "/meeting/request /meeting/requests /meeting/instructions",
     "guides/after-a-restore": "/restored",
+    "guides/bylaws": "/election/write-ins",
     "guides/deleting": "/settings/retention /voter/erase /roll/former /election/delete",
     "guides/door": "/door /meeting/door /meeting/find /meeting/check /meeting/add /meeting/code "
     "/meeting/codes /meeting/dispute /meeting/proxies /meeting/proxy",

@@ -70,6 +70,10 @@ ACTION_ERRORS: Mapping[ActionOutcome, Text] = {
     ),
     ActionOutcome.NOT_FINAL: lazy("Confirm the result first."),
     ActionOutcome.AWAITS_CASTING_VOTE: lazy("A motion is tied. Record the casting vote first."),
+    ActionOutcome.AWAITS_WRITE_INS: lazy("Write-ins could change the result. Review them first."),
+    ActionOutcome.WRITE_INS_REVIEWED: lazy(
+        "The write-ins have been reviewed, and that cannot be changed."
+    ),
     ActionOutcome.MEETING_NOT_ENDED: lazy("End the meeting first."),
     ActionOutcome.RESULT_TOO_LARGE: lazy("The result is too large to be kept without the ballots."),
     ActionOutcome.TOO_MANY_NOTICES: lazy("The ballot has as many notices as are allowed."),

@@ -23,6 +23,7 @@ app = GroupTable(
         "close": Subcommand("manage", "close"),
         "publish": Subcommand("manage", "publish"),
         "casting-vote": Subcommand("decisions", "casting_vote"),
+        "write-ins": Subcommand("write_ins", "write_ins"),
         "runoff": Subcommand("decisions", "runoff"),
         "annul": Subcommand("manage", "annul"),
         "delete": Subcommand("deleting", "delete"),

@@ -253,6 +253,11 @@ def confirm_outcome(settings: Settings, name: NameArgument, yes: YesOption = Fal
             )
         publication = find_publication(client, name)
         if publication is not None:
+            if publication.has_unreviewed:
+                console.print_note(
+                    "note: the write-ins count for nobody unless you first run "
+                    "`quorate election write-ins`"
+                )
             for swayed in swayed_by_disputes(publication):
                 console.print_note(
                     f"note: disputed votes may have changed the outcome of {swayed.id}"

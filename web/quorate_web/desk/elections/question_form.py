@@ -24,7 +24,7 @@ Fields = Mapping[str, str]
 """The fields of a question, or of a choice's details, without their prefix."""
 
 NUMBERS = ("seats", "min", "max", "top", "runoff", "option_quorum")
-FLAGS = ("casting_vote", "no_opinion", "shuffle")
+FLAGS = ("casting_vote", "no_opinion", "shuffle", "write_ins")
 CUMULATIVE_NUMBERS = ("votes", "max_per_candidate")
 NO_QUORUM = "0"
 _BASE_KEYS = {"quorum": "by", "majority": "of", "heads_majority": "of", "threshold": ""}

@@ -26,6 +26,7 @@ from quorate_web.desk.elections import (
     trial_ballot,
     trustees,
     turnout,
+    write_ins,
 )
 
 _POST = ["POST"]
@@ -70,6 +71,8 @@ ROUTES = [
     Route("/election/page", sealed_opening.approve_page, methods=_POST),
     Route("/election/withdraw", decisions.withdraw, methods=_POST),
     Route("/election/casting-vote", decisions.casting_vote, methods=_POST),
+    Route("/election/write-ins", write_ins.form),
+    Route("/election/write-ins", write_ins.decide, methods=_POST),
     Route("/election/runoff", decisions.runoff, methods=_POST),
     Route("/sealed", sealed.sealed),
     Route("/sealed/edit", draft_editor.edit_sealed),

@@ -1,0 +1,229 @@
+"""Compares the names that voters wrote in, for the officer who reviews them.
+
+Rule 1. Similar spellings are only suggested. Every spelling needs the officer's own decision.
+Rule 2. Names that differ only in case, accents, punctuation or word order are one person's. So they
+        cannot be two candidates, and cannot bring back one who has withdrawn. Nodes check this too,
+        but only for ASCII.
+"""
+
+import unicodedata
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from quorate_common.messages import Message
+from quorate_counting.naming import find_name
+from quorate_counting.questions import Question
+from quorate_counting.write_ins import MAX_NEW_NAMES
+from quorate_counting.written_names import MAX_WRITTEN_BYTES, check_name, tidy_name
+from quorate_office.roll.similarity import look_alike, spell_out, variant_keys
+from quorate_proto.signing.folding import fold
+
+MAX_COMPARED = 1000
+"""The spellings of one question that get suggestions: those with the most votes."""
+_MAX_PER_KEY = 10
+"""Voters choose the spellings, so they must not be able to make us compare all pairs."""
+
+Decisions = Mapping[str, str | None]
+"""For each decided spelling, the name that it counts for, or None if it is invalid."""
+
+
+class Spelling(NamedTuple):
+    """A distinct text that voters wrote, with what it looks like (rule 1)."""
+
+    text: str
+    votes: int
+    like_choices: tuple[str, ...] = ()
+    """The similar choices that can still get votes."""
+    like_withdrawn: tuple[str, ...] = ()
+    like_spelling: str = ""
+    """A similar spelling with at least as many votes, which stands before this one."""
+
+
+class Problem(NamedTuple):
+    """The reason why a spelling cannot count as the officer has decided."""
+
+    spelling: str
+    message: Message
+
+
+@dataclass(frozen=True)
+class WrittenQuestion:
+    """A question with its write-ins. Similar ones stand together, those with most votes first."""
+
+    question: Question
+    withdrawn: Sequence[str]
+    spellings: Sequence[Spelling]
+
+    @property
+    def standing(self) -> list[str]:
+        """The listed choices that a spelling can count for."""
+        return [choice for choice in self.question.choices if choice not in self.withdrawn]
+
+    def name_for(self, typed: str) -> str:
+        """Return a typed name as it is signed: as on the ballot, or else tidied."""
+        choices = self.question.choices
+        for text in (typed, tidy_name(typed)):
+            choice = find_name(choices, text)
+            if choice is not None:
+                return choices[choice]
+        return tidy_name(typed)
+
+
+def compare_spellings(
+    question: Question, withdrawn: Collection[int], votes_by_spelling: Mapping[str, int]
+) -> WrittenQuestion:
+    """Return a question's spellings with their suggestions."""
+    withdrawn_names = [question.choices[choice] for choice in withdrawn]
+    by_votes = sorted(votes_by_spelling, key=lambda text: (-votes_by_spelling[text], text))
+    choice_index = _NameIndex()
+    for choice in question.choices:
+        choice_index.add(choice)
+
+    # Each group is a spelling, followed by the later ones that look like it.
+    groups = dict[str, list[Spelling]]()
+    group_index = _NameIndex()
+    for text in by_votes[:MAX_COMPARED]:
+        like_listed = choice_index.find(text)
+        like_spellings = group_index.find(text)
+        spelling = Spelling(
+            text,
+            votes_by_spelling[text],
+            like_choices=tuple(name for name in like_listed if name not in withdrawn_names),
+            like_withdrawn=tuple(name for name in like_listed if name in withdrawn_names),
+            like_spelling=like_spellings[0] if like_spellings else "",
+        )
+        groups.setdefault(spelling.like_spelling or text, []).append(spelling)
+        if not like_spellings:
+            group_index.add(text)
+
+    spellings = list[Spelling]()
+    for group in sorted(groups.values(), key=_total_votes, reverse=True):
+        spellings += group
+    spellings += [Spelling(text, votes_by_spelling[text]) for text in by_votes[MAX_COMPARED:]]
+    return WrittenQuestion(question, withdrawn_names, spellings)
+
+
+def _total_votes(group: Sequence[Spelling]) -> int:
+    return sum(spelling.votes for spelling in group)
+
+
+class _NameIndex:
+    """Finds the names that look like a text, without comparing it with all of them."""
+
+    def __init__(self) -> None:
+        self._names = list[str]()
+        self._positions_by_key = dict[str, list[int]]()
+
+    def add(self, name: str) -> None:
+        for key in variant_keys(name, is_query=False) | _person_keys(name):
+            positions = self._positions_by_key.setdefault(key, [])
+            if len(positions) < _MAX_PER_KEY:
+                positions.append(len(self._names))
+        self._names.append(name)
+
+    def find(self, text: str) -> list[str]:
+        """Return the similar names, in the order in which they were added."""
+        person_keys = _person_keys(text)
+        positions = set[int]()
+        for key in variant_keys(text, is_query=True) | person_keys:
+            positions.update(self._positions_by_key.get(key, ()))
+        similar = list[str]()
+        for position in sorted(positions)[: 2 * _MAX_PER_KEY]:
+            name = self._names[position]
+            if person_keys & _person_keys(name) or look_alike(text, name):
+                similar.append(name)
+        return similar
+
+
+def _person_keys(name: str) -> set[str]:
+    """Return keys of which two names share one if they are one person's (rule 2)."""
+    words = "".join(map(_space_for_punctuation, name)).split()
+    keys = set[str]()
+    for simplify in (fold, spell_out):  # ü as u, and as ue
+        plain_words = [simplify(word) for word in words]
+        keys.add(" ".join(sorted(plain_words)))
+        keys.add("".join(plain_words))
+    return keys
+
+
+def _space_for_punctuation(character: str) -> str:
+    if character.isascii():
+        return character if character.isalnum() else " "
+    return " " if unicodedata.category(character).startswith("P") else character
+
+
+def find_problems(written: WrittenQuestion, decisions: Decisions) -> Iterator[Problem]:
+    """Yield the decisions that break a rule. Their names have passed `name_for`."""
+    choices = written.question.choices
+    name_by_key = dict[str, str]()
+    for choice in choices:
+        name_by_key |= dict.fromkeys(_person_keys(choice), choice)
+
+    new_names = set[str]()
+    for spelling, name in decisions.items():
+        if name is None:
+            continue
+        if withdrawn := _find_withdrawn(written, spelling, name):
+            text = f"{withdrawn} has withdrawn, and cannot return as a write-in; mark it as invalid"
+            yield Problem(spelling, Message(text, code="write-in-withdrawn", name=withdrawn))
+        elif name not in choices and name not in new_names:
+            if message := _check_new_name(name, name_by_key, len(new_names)):
+                yield Problem(spelling, message)
+            else:
+                new_names.add(name)
+                name_by_key |= dict.fromkeys(_person_keys(name), name)
+
+
+def _find_withdrawn(written: WrittenQuestion, spelling: str, name: str) -> str:
+    """Return the withdrawn candidate whom a spelling or its name stands for, or ""."""
+    standing = written.standing
+    keys = set[str]()
+    for text in (spelling, name):
+        if text not in standing:  # Kim Lee may stand although Lee Kim has withdrawn
+            keys |= _person_keys(text)
+    for candidate in written.withdrawn:
+        if keys & _person_keys(candidate):
+            return candidate
+    return ""
+
+
+def _check_new_name(name: str, name_by_key: Mapping[str, str], earlier: int) -> Message | None:
+    """Return why a new name is refused. `earlier` counts the new names before it."""
+    if check_name(name):
+        text = f"a new name has 1 to {MAX_WRITTEN_BYTES} bytes"
+        return Message(text, code="write-in-name-length", most=MAX_WRITTEN_BYTES)
+    if shared_keys := sorted(_person_keys(name) & name_by_key.keys()):
+        other = name_by_key[shared_keys[0]]
+        text = (
+            f"{name!r} is only another spelling of {other!r}; use the same name for both, or add "
+            "something that tells the two people apart"
+        )
+        return Message(text, code="write-in-same-name", name=name, other=other)
+    if earlier >= MAX_NEW_NAMES:
+        text = (
+            f"a question takes at most {MAX_NEW_NAMES} new names; mark as invalid those that "
+            "cannot affect the outcome"
+        )
+        return Message(text, code="write-in-too-many", most=MAX_NEW_NAMES)
+    return None
+
+
+def find_doubts(written: WrittenQuestion, decisions: Decisions) -> Iterator[Message]:
+    """Yield a warning for each decision that goes against a suggestion."""
+    for spelling in written.spellings:
+        text = spelling.text
+        name = decisions[text]
+        if spelling.like_withdrawn:
+            if name is not None and name not in spelling.like_choices:
+                other = spelling.like_withdrawn[0]
+                warning = f"{text!r} counts, although it looks like {other!r}, who has withdrawn"
+                yield Message(warning, code="write-in-like-withdrawn", spelling=text, other=other)
+            continue
+        suggested = list(spelling.like_choices)
+        if name_of_similar := decisions.get(spelling.like_spelling):
+            suggested.append(name_of_similar)
+        if suggested and name not in suggested:
+            other = suggested[0]
+            warning = f"{text!r} does not count for {other!r}, although it looks similar"
+            yield Message(warning, code="write-in-like-other", spelling=text, other=other)
