@@ -151,7 +151,7 @@ def parse_totals(form: Form, poll: Poll) -> list[Papers]:
     blank = fields.read("blank", typed.read_count, 0)
     spoilt = fields.read("spoilt", typed.read_count, 0)
     valid = fields.read("valid", typed.read_count, 0)
-    written = fields.read("written", typed.read_written_totals, [])
+    written = fields.read("written", typed.read_written_totals, list[tuple[str, int]]())
     fields.raise_errors()
     return typed.expand_totals(
         poll, votes, blank=blank, spoilt=spoilt, valid=valid, weight=weight, written=written
