@@ -146,6 +146,17 @@ class _Request:
             self.answer.set_exception(NotCommitted(why))
 
 
+@dataclass(eq=False, slots=True)
+class _Attempt:
+    """One submission of a batch."""
+
+    batch: list[_Request]
+    began_at: float
+    timeout_s: float
+    timer: asyncio.TimerHandle = field(init=False)
+    has_ended: bool = False
+
+
 class Proposer:
     """Batches requests, submits them and retries them.
 
@@ -202,16 +213,15 @@ class Proposer:
 
     async def run(self) -> None:
         """Serve until cancelled."""
-        async with asyncio.TaskGroup() as tasks:
-            while True:
-                await self._wake.wait()
-                self._wake.clear()
-                while self._is_ready():
-                    batch = self._take_batch()
-                    if not batch:
-                        break
-                    self._in_flight += 1
-                    tasks.create_task(self._run_batch(batch))
+        while True:
+            await self._wake.wait()
+            self._wake.clear()
+            while self._is_ready():
+                batch = self._take_batch()
+                if not batch:
+                    break
+                self._in_flight += 1
+                self._submit(batch)
 
     def _is_ready(self) -> bool:
         """Return whether the next batch can be sent now."""
@@ -220,13 +230,6 @@ class Proposer:
         if self._waiting_bytes >= FULL_BATCH_BYTES:
             return True
         return self._window.is_ready(len(self._waiting))
-
-    async def _run_batch(self, batch: list[_Request]) -> None:
-        try:
-            await self._commit(batch)
-        finally:
-            self._in_flight -= 1
-            self._wake.set()
 
     def _take_batch(self) -> list[_Request]:
         """Dequeue as many requests as fit into a batch, skipping expired ones."""
@@ -246,62 +249,73 @@ class Proposer:
         self._waiting_bytes -= size
         return batch
 
-    async def _commit(self, batch: list[_Request]) -> None:
-        """Submit a batch once. Answer its requests, or put them back at the head of the queue."""
-        result = await self._submit(batch)
-
-        # A request that expires from now on must not report a definite failure by mistake.
-        may_be_committed = not isinstance(result, Dropped)
-        for request in batch:
-            request.in_flight = False
-            if may_be_committed:
-                request.may_be_committed = True
-
-        if isinstance(result, Committed):
-            outcomes = iter(result.outcomes)
-            for request in batch:
-                request_outcomes = list(islice(outcomes, len(request.commands)))
-                if not request.answer.done():
-                    request.answer.set_result(request_outcomes)
-            return
-
-        log.debug("batch of %d not settled: %s", len(batch), result.why)
-        self._waiting.extendleft(reversed(batch))
-        self._waiting_bytes += sum(request.size for request in batch)
-        await asyncio.sleep(RETRY_S)
-
-    async def _submit(self, batch: list[_Request]) -> ProposalResult:
-        """Propose a batch as one entry, and adapt the timeout to how long it took."""
+    def _submit(self, batch: list[_Request]) -> None:
+        """Propose a batch as one entry. `_on_result` follows."""
         status = self._engine.status
         # A batch is written in the cluster's data format. A new disk may assume too old a format
         # until it has caught up, unless it has seen the latest one already.
         knows_format = status.votes or status.caught_up
         if status.configuration.format < LATEST_FORMAT and not knows_format:
-            return Dropped("a new disk does not know the cluster's data format yet")
+            self._retry(batch, Dropped("a new disk does not know the cluster's data format yet"))
+            return
         reading_us = self._clock_us()
         if reading_us is None:
-            return Dropped("a starting node has not checked its clock yet")
+            self._retry(batch, Dropped("a starting node has not checked its clock yet"))
+            return
 
-        began_at = asyncio.get_running_loop().time()
+        loop = asyncio.get_running_loop()
+        attempt = _Attempt(batch, loop.time(), self._timeout_s)
         entry = pb.Batch(
             version=min(LATEST_FORMAT, status.configuration.format),
             proposer=self._member,
             clock_us=reading_us,
             commands=[command for request in batch for command in request.commands],
         )
-        timeout_s = self._timeout_s
-        submit = partial(self._engine.submit, entry.SerializeToString())
-        result = await await_result(submit, timeout_s)
-        took_s = asyncio.get_running_loop().time() - began_at
+        # Callbacks take the place of a task for each batch. That saves three turns of the loop.
+        attempt.timer = loop.call_later(attempt.timeout_s, self._on_result, attempt, NO_ANSWER)
+        done = partial(post, loop, self._on_result, attempt)
+        self._engine.submit(entry.SerializeToString(), done)
+
+    def _on_result(self, attempt: _Attempt, result: ProposalResult) -> None:
+        """Answer a batch's requests or retry them, and adapt the timeout to how long it took."""
+        if attempt.has_ended:  # it has timed out already
+            return
+        attempt.has_ended = True
+        attempt.timer.cancel()
+        if not isinstance(result, Committed):
+            if result is NO_ANSWER:
+                self._timeout_s = min(2 * attempt.timeout_s, MAX_BATCH_TIMEOUT_S)
+            self._retry(attempt.batch, result)
+            return
+
+        outcomes = iter(result.outcomes)
+        for request in attempt.batch:
+            request_outcomes = list(islice(outcomes, len(request.commands)))
+            set_result(request.answer, request_outcomes)
+        self._end_round()
 
         # The next timeout is twice what this attempt took, within limits.
-        if isinstance(result, Committed):
-            self._window.last_round_s = took_s
-            self._metrics.committed(took_s, len(entry.commands))
-            self._timeout_s = min(max(2 * took_s, BATCH_TIMEOUT_S), MAX_BATCH_TIMEOUT_S)
-        elif result is NO_ANSWER:
-            self._timeout_s = min(2 * timeout_s, MAX_BATCH_TIMEOUT_S)
-        return result
+        took_s = asyncio.get_running_loop().time() - attempt.began_at
+        self._timeout_s = min(max(2 * took_s, BATCH_TIMEOUT_S), MAX_BATCH_TIMEOUT_S)
+        self._window.last_round_s = took_s
+        self._metrics.committed(took_s, len(result.outcomes))
+
+    def _retry(self, batch: list[_Request], result: Dropped | Indeterminate) -> None:
+        """Put a batch's requests back at the head of the queue."""
+        log.debug("batch of %d not settled: %s", len(batch), result.why)
+        for request in batch:
+            request.in_flight = False
+            # A request that expires from now on must not report a definite failure by mistake.
+            if isinstance(result, Indeterminate):
+                request.may_be_committed = True
+        self._waiting.extendleft(reversed(batch))
+        self._waiting_bytes += sum(request.size for request in batch)
+        asyncio.get_running_loop().call_later(RETRY_S, self._end_round)
+
+    def _end_round(self) -> None:
+        self._in_flight -= 1
+        if self._waiting:
+            self._wake.set()
 
 
 async def await_result(

@@ -235,12 +235,10 @@ async def test_a_timeout_at_the_moment_of_the_answer_is_not_definite() -> None:
         batch, done = await script.take()
         due = loop.time() + SOON_S
 
-        def answer_with_the_timer() -> None:
-            while loop.time() < due:  # so that the caller's timer fires in the next round
-                pass
-            done(Committed(script.state.apply(batch)))
-
-        loop.call_soon(answer_with_the_timer)
+        # The answer is posted in the round of the caller's timer, and arrives just after it.
+        loop.call_at(due, done, Committed(script.state.apply(batch)))
+        while loop.time() < due:
+            pass
         with pytest.raises(OutcomeUnknown):
             await answer
 
