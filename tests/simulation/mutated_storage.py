@@ -56,7 +56,10 @@ def leader_counts_itself_before_sync() -> Generator[None]:
             step(self)
         return False  # else it goes on at once, and syncs
 
-    with patch.object(RaftNode, "step", seldom_sync):
+    with (
+        patch.object(RaftNode, "step", seldom_sync),
+        patch.object(RaftNode, "quick_step", always(value=False)),
+    ):
         yield
 
 

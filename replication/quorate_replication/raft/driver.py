@@ -9,6 +9,8 @@ acknowledge what is not durable.
 Rule 2: steps are coalesced. All messages and proposals of one loop iteration share one step and one
 sync.
 Rule 3: an idle node steps only when a timer is due.
+Rule 4: proposals, entries and acknowledgements need only the node's quick step. That publishes a
+new status only if it has applied an entry. Every other event gets a full step.
 """
 
 import asyncio
@@ -28,8 +30,12 @@ from quorate_replication.storage.identity import NodeIdentity
 from quorate_replication.storage.wal import SEGMENT_BYTES, WriteAheadLog
 from quorate_replication.transport.interface import HandshakeHandler, Network, rejection_error
 from quorate_replication.transport.messages import (
+    AppendEntries,
+    AppendReply,
     Hello,
     Message,
+    Propose,
+    Proposed,
     Rejected,
     RejectReason,
     RpcRequest,
@@ -44,6 +50,7 @@ log = logging.getLogger(__name__)
 P = ParamSpec("P")
 TRANSFER_POLL_S = 0.02  # between checks for a new leader
 TRANSFER_TIMEOUT_S = 3.0  # how long a leader that stops waits for another to take over
+_ROUTINE_MESSAGES = (AppendEntries, AppendReply, Propose, Proposed)  # rule 4
 
 
 class Driver(Generic[S]):
@@ -96,12 +103,13 @@ class Driver(Generic[S]):
         self._timer: asyncio.Handle | None = None
         self._timer_due_at = 0.0
         self._step_is_due = False
+        self._needs_full_step = False
         self._replacing_peers: set[str] = set()  # those whose last handshake declared a new disk
         self._logged_quorum_loss = False
         self._stopped = True
         self.status = EngineStatus()
         self.last_step_at = 0.0
-        """The loop time of the last step."""
+        """The loop time of the last full step."""
         self.disk_allowance_s = 0.0
         """How much longer than usual the next step may take, because the disk is slow."""
 
@@ -187,7 +195,9 @@ class Driver(Generic[S]):
     # ------------------------------------------------------------------ requests
 
     def submit(self, entry: bytes, done: Callable[[ProposalResult], None]) -> None:
-        self._call_and_step(self._node.proposals.propose, entry, done)
+        self._call_guarded(self._node.proposals.propose, entry, done)
+        if self._node.raft.is_leader:  # a follower has forwarded it, and can only wait
+            self._schedule_quick_step()
 
     def propose_config(
         self, config: ClusterConfig, done: Callable[[ProposalResult], None], *, forced: bool
@@ -209,7 +219,8 @@ class Driver(Generic[S]):
         self._call_guarded(self._inspect, job)
 
     def _inspect(self, job: Callable[[S], None]) -> None:
-        self._publish()  # so that the status describes this state
+        if self._step_is_due:
+            self._publish()  # so that the status describes this state
         job(self._machine.state)
 
     def send(self, peer: str, message: RpcRequest | RpcResponse) -> bool:
@@ -282,7 +293,10 @@ class Driver(Generic[S]):
         self._call_and_step(self._node.disconnected, peer)
 
     def received(self, peer: str, message: Message) -> None:
-        if isinstance(message, RpcRequest | RpcResponse):
+        if isinstance(message, _ROUTINE_MESSAGES):
+            self._call_guarded(self._node.received, peer, message)
+            self._schedule_quick_step()
+        elif isinstance(message, RpcRequest | RpcResponse):
             self._on_rpc(peer, message)
         else:
             self._call_and_step(self._node.received, peer, message)
@@ -320,24 +334,36 @@ class Driver(Generic[S]):
             self._on_failure(error)
 
     def _schedule_step(self) -> None:
-        """Schedule the next step (rule 2)."""
+        """Schedule a full step."""
+        self._needs_full_step = True
+        self._schedule_quick_step()
+
+    def _schedule_quick_step(self) -> None:
+        """Schedule the next step, of either kind (rule 2)."""
         if not self._step_is_due and not self._stopped:
             self._step_is_due = True
-            self._loop.call_soon(self._broadcast)
+            self._loop.call_soon(self._call_guarded, self._broadcast_and_step)
 
-    def _broadcast(self) -> None:
-        """Send new entries now, and step in the next loop iteration.
-
-        The loop writes them to the sockets in between, before the step's sync blocks it.
-        """
-        self._call_guarded(self._node.broadcast)
-        self._loop.call_soon(self._step)
+    def _broadcast_and_step(self) -> None:
+        if self._node.broadcast():
+            # The loop writes the entries to the sockets first, before the step's sync blocks it.
+            self._loop.call_soon(self._call_guarded, self._step)
+        else:
+            self._step()
 
     def _step(self) -> None:
         self._step_is_due = False
-        self._call_guarded(self._step_and_publish)
+        raft = self._node.raft
+        if self._needs_full_step or not self._node.quick_step():
+            self._full_step()
+            return
+        if raft.applied_index != self.status.applied_index:
+            self._publish()
+        if raft.is_leader:  # a follower's timer is set already, and no message brings it forward
+            self._schedule_timer()
 
-    def _step_and_publish(self) -> None:
+    def _full_step(self) -> None:
+        self._needs_full_step = False
         has_more_work = self._node.step()
         addresses = self._node.handshake.peers_to_dial()
         if addresses is not None:
@@ -363,7 +389,10 @@ class Driver(Generic[S]):
 
     def _on_timer(self) -> None:
         self._timer = None
-        self._schedule_step()
+        if self._node.raft.is_leader:  # most of its timers only send the news of a commit
+            self._schedule_quick_step()
+        else:
+            self._schedule_step()
 
     def _publish(self) -> None:
         """Make the node's status visible to other threads, and log a change of leadership."""

@@ -52,6 +52,11 @@ class Handover:
         self._probe_ends_at = 0.0  # until then the sync is postponed
         self._probed_index = 0  # the entry that is being timed; 0 once a follower has it
 
+    @property
+    def is_requested(self) -> bool:
+        """Whether a handover waits for a follower to have the whole log."""
+        return self._raft.now() < self._requested_until
+
     def request(self) -> None:
         """Hand over as soon as a follower has the whole log, or give up after the pause."""
         if self._raft.is_leader:
@@ -61,7 +66,7 @@ class Handover:
     def tick(self) -> None:
         """Carry out a pending request, if a follower has the whole log."""
         raft = self._raft
-        if not raft.is_leader or raft.now() >= self._requested_until:
+        if not raft.is_leader or not self.is_requested:
             return
         successors = raft.voters_with(raft.log[-1].index)
         if successors:

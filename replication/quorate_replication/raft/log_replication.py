@@ -135,8 +135,21 @@ class Replicator:
 
     def send(self) -> None:
         """Send each follower its missing entries or a heartbeat."""
+        raft = self._raft
+        last_index = raft.log[-1].index
+        commit_index = raft.commit_index
+        now = raft.now()
+        for peer in raft.peers:
+            lacks_entries = raft.next_index(peer) <= last_index
+            is_due = lacks_entries or self._is_heartbeat_due(peer, commit_index, now)
+            if is_due and self._room(peer) > 0:
+                self._send_to(peer)
+
+    def notify_waiters(self) -> None:
+        """Send the commit index to the followers that wait for it (rule 3)."""
+        commit_index = self._raft.commit_index
         for peer in self._raft.peers:
-            if self._room(peer) > 0:
+            if self._commit_waiters.is_waiting(peer, commit_index) and self._room(peer) > 0:
                 self._send_to(peer)
 
     def send_commit(self, peer: str) -> None:
@@ -174,42 +187,40 @@ class Replicator:
 
     def _send_to(self, peer: str) -> None:
         raft = self._raft
+        log = raft.log
         inflights = self._inflights[peer]
+        next_index = raft.next_index(peer)
         # AppendEntries names the entry before its first one, so that must be in the log too.
-        if raft.next_index(peer) <= raft.log[0].index:  # rule 2
+        if next_index <= log[0].index:  # rule 2
             self._snapshot_sender.send(peer)
-            self._send_heartbeat(peer, raft.log[0])
+            self._send_heartbeat(peer, log[0])
             return
 
         self._snapshot_sender.end(peer)
-        while raft.next_index(peer) <= raft.log[-1].index and inflights.size < MAX_INFLIGHT_BYTES:
-            if not self._send_entries(peer, inflights):
+        position = next_index - log[0].index
+        if position == len(log) or inflights.size >= MAX_INFLIGHT_BYTES:
+            self._send_heartbeat(peer, log[position - 1])
+            return
+        while position < len(log) and inflights.size < MAX_INFLIGHT_BYTES:
+            entries, size = _take_entries(log, position)
+            if not self._send_append(peer, log[position - 1], entries):
                 return
-        previous_position = raft.next_index(peer) - 1 - raft.log[0].index
-        self._send_heartbeat(peer, raft.log[previous_position])
-
-    def _send_entries(self, peer: str, inflights: _Inflights) -> bool:
-        """Send one message of entries. Return False if the connection does not take it."""
-        raft = self._raft
-        log = raft.log
-        start = raft.next_index(peer) - log[0].index
-        entries, size = _take_entries(log, start)
-        if not self._send_append(peer, log[start - 1], entries):
-            return False
-        raft.set_next_index(peer, entries[-1].index + 1)
-        inflights.add(entries[-1].index, size)
-        return True
+            raft.set_next_index(peer, entries[-1].index + 1)
+            inflights.add(entries[-1].index, size)
+            position += len(entries)
 
     def _send_heartbeat(self, peer: str, previous: Entry) -> None:
         """Send a heartbeat or a new commit index if one is due (rule 3)."""
+        if self._is_heartbeat_due(peer, self._raft.commit_index, self._raft.now()):
+            self._send_append(peer, previous, ())
+
+    def _is_heartbeat_due(self, peer: str, commit_index: int, now: float) -> bool:
         last_sent = self._last_sent.get(peer, _NOTHING_SENT)
-        silent_s = self._raft.now() - last_sent.sent_at
-        commit_index = self._raft.commit_index
+        silent_s = now - last_sent.sent_at
         is_commit_due = last_sent.commit_index != commit_index and (
             silent_s >= COMMIT_LAG_S or self._commit_waiters.is_waiting(peer, commit_index)
         )
-        if is_commit_due or silent_s >= self._heartbeat_s * HEARTBEAT_DUE_SHARE:
-            self._send_append(peer, previous, ())
+        return is_commit_due or silent_s >= self._heartbeat_s * HEARTBEAT_DUE_SHARE
 
     def _send_append(self, peer: str, previous: Entry, entries: tuple[Entry, ...]) -> bool:
         raft = self._raft
@@ -278,7 +289,10 @@ class SyncGate:
         """Send a message now, or hold it until the next sync."""
         match message:
             case AppendReply():
-                return self._send_reply(peer, replace(message, counts=self._counts()))
+                counts = self._counts()
+                if message.counts != counts:
+                    message = replace(message, counts=counts)
+                return self._send_reply(peer, message)
             case RequestVote() | Vote():
                 self.sync()
             case _:
@@ -295,13 +309,14 @@ class SyncGate:
 
     def sync(self) -> None:
         """Sync the log, and time it if there was something to write."""
+        if not self._wal.dirty:
+            self._wal.sync()  # it still raises after a disk error
+            return
         began_at = self._now()
-        is_dirty = self._wal.dirty
         self._wal.sync()
-        if is_dirty:
-            took_s = self._now() - began_at
-            self._timeouts.synced(took_s)
-            self._warn_if_slow(began_at, took_s)
+        took_s = self._now() - began_at
+        self._timeouts.synced(took_s)
+        self._warn_if_slow(began_at, took_s)
 
     def sync_and_send(self, term: int) -> None:
         """Sync the log, then send the held acknowledgements."""
@@ -309,9 +324,10 @@ class SyncGate:
         held = self._held
         self._held = {}
         for peer, reply in held.items():
-            is_due = reply.term == term and self._should_send(peer, reply, self._now())
+            now = self._now()
+            is_due = reply.term == term and self._should_send(peer, reply, now)
             if is_due and self._network.send(peer, reply):
-                self._last_sent[peer] = (reply, self._now())
+                self._last_sent[peer] = (reply, now)
 
     def forget(self, peer: str) -> None:
         """Forget the last acknowledgement sent to a peer, because it may be lost."""

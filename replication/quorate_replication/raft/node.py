@@ -9,6 +9,9 @@ considered in flight.
 Rule 2: a message's term is checked before anything else.
 Rule 3: committed entries are applied once and in order. Any error is a `FailStop`; upstream
 PySyncObj would log it and apply the entry again.
+Rule 4: under a settled leader, a `quick_step` may take the place of a step. It only syncs, commits,
+applies and replicates. Timeouts, snapshots and the like wait for the next full step, which is due
+after half a heartbeat, and at once if the leader or the configuration changes.
 """
 
 import random
@@ -237,6 +240,7 @@ class RaftNode:
         self._heartbeat_s = options.heartbeat_s
         self._machine = machine
         self._broadcast_index = 0  # the last entry that `broadcast` has seen
+        self._full_step_due_at = -FOREVER  # rule 4
 
         # The log and the Raft core.
         self._commit_waiters = CommitWaiters()
@@ -263,7 +267,7 @@ class RaftNode:
             rng=random.Random(rng.getrandbits(64)),  # noqa: S311 - not a secret
             observer=self._configs,
             send_out=self._send,
-            apply=lambda: self._applier.apply(self.raft),
+            apply=self._apply,
             replicate=self._replicate,
         )
         header = store.header()
@@ -350,6 +354,7 @@ class RaftNode:
 
     def _config_changed(self) -> None:
         """Adopt the configuration now in effect."""
+        self._full_step_due_at = -FOREVER
         self._identity.raise_format(self._configs.current.format)
         previous_peers = set(self.raft.peers)
         self.raft.set_config(self._configs.current)
@@ -360,6 +365,7 @@ class RaftNode:
 
     def _commit_config(self, index: int) -> ClusterConfig:
         """Save and return the committed configuration at `index`."""
+        self._full_step_due_at = -FOREVER
         config = self._configs.apply(index)
         self._identity.save_config(config)
         self.handshake.config_changed()
@@ -409,11 +415,16 @@ class RaftNode:
 
     # ------------------------------------------------------------------ stepping
 
-    def broadcast(self) -> None:
-        """As leader, send new entries, so that the followers sync in parallel with us."""
-        if self.raft.is_leader and self.raft.log[-1].index != self._broadcast_index:
-            self._broadcast_index = self.raft.log[-1].index
-            self._replicator.send()
+    def broadcast(self) -> bool:
+        """As leader, send new entries, so that the followers sync in parallel with us.
+
+        Returns whether there were any.
+        """
+        if not self.raft.is_leader or self.raft.log[-1].index == self._broadcast_index:
+            return False
+        self._broadcast_index = self.raft.log[-1].index
+        self._replicator.send()
+        return True
 
     def send_commit(self, peer: str) -> None:
         """As leader, send a follower the commit index ahead of an RPC that depends on it."""
@@ -448,7 +459,42 @@ class RaftNode:
 
         has_appended = raft.log[-1].index != last_index
         self._replicate()
+        self._full_step_due_at = (
+            raft.now() + self._heartbeat_s / 2 if self._is_settled else -FOREVER
+        )
         return has_appended or self._wal.dirty or raft.applied_index < raft.commit_index
+
+    def quick_step(self) -> bool:
+        """Move entries along (rule 4). Return False if a full step must follow at once."""
+        raft = self.raft
+        if raft.now() >= self._full_step_due_at:
+            return False
+        self._sync_gate.sync_and_send(raft.term)
+        if raft.now() >= self._full_step_due_at:
+            return False  # after a slow sync, the timeouts must adapt before PySyncObj's tick
+
+        if not raft.is_leader:
+            self._applier.apply(raft)
+        else:
+            if raft.commit_index < raft.log[-1].index:
+                raft.tick()
+            if raft.is_leader:
+                self._replicator.send()
+            else:  # the tick found that no majority answers
+                self._leader_changed("leadership has changed")
+
+        has_more_work = self._wal.dirty or raft.applied_index < raft.commit_index
+        return not has_more_work and self._full_step_due_at != -FOREVER
+
+    @property
+    def _is_settled(self) -> bool:
+        """Whether there is a leader that is neither new nor leaving, and the disk is quick."""
+        raft = self.raft
+        if self.timeouts.disk_allowance_s or self.timeouts.slow_sync_s:
+            return False
+        if raft.is_leader:
+            return raft.has_committed_in_term and not self.handover.is_requested
+        return raft.leader != ""
 
     def idle_s(self) -> float:
         """Return the time until the next step is due, if no message arrives."""
@@ -469,6 +515,15 @@ class RaftNode:
                 pass
         return self._sync_gate.send(peer, message)
 
+    def _apply(self) -> None:
+        """Apply what is committed. Followers that wait for it hear first, and apply in parallel."""
+        raft = self.raft
+        if raft.applied_index >= raft.commit_index:
+            return
+        if raft.is_leader:
+            self._replicator.notify_waiters()
+        self._applier.apply(raft)
+
     def _replicate(self) -> None:
         if self.raft.is_leader:
             self._replicator.send()
@@ -479,6 +534,7 @@ class RaftNode:
 
     def _leader_changed(self, why: str) -> None:
         """Reset after a change of leader or term (rule 1)."""
+        self._full_step_due_at = -FOREVER
         self._abort_pending(why)
         self._commit_waiters.clear()
         self.raft.forget_transfer()

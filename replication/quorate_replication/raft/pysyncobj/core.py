@@ -22,6 +22,7 @@ NO_OP = b"\x01"
 They are PySyncObj's. The only other type in our log is `membership.CONFIG_ENTRY`.
 """
 _ROLES = (Role.FOLLOWER, Role.CANDIDATE, Role.LEADER)  # by PySyncObj's number for each
+_LEADER = _ROLES.index(Role.LEADER)
 
 
 class RaftCore(EmbeddedSyncObj):
@@ -37,17 +38,17 @@ class RaftCore(EmbeddedSyncObj):
     @property
     def is_leader(self) -> bool:
         """Whether this member leads in the current term."""
-        return self._isLeader()
+        return self._SyncObj__raftState == _LEADER
 
     @property
     def term(self) -> int:
         """The current term."""
-        return self.raftCurrentTerm
+        return self._SyncObj__raftCurrentTerm
 
     @property
     def leader(self) -> str:
         """The current term's leader, or empty while none is known."""
-        leader = self._getLeader()
+        leader = self._SyncObj__raftLeader
         return "" if leader is None else leader.id
 
     def forget_leader(self) -> None:
@@ -62,17 +63,17 @@ class RaftCore(EmbeddedSyncObj):
     @property
     def commit_index(self) -> int:
         """The last entry that is known to be committed."""
-        return max(self.raftCommitIndex, self.raftLastApplied)
+        return max(self._SyncObj__raftCommitIndex, self._SyncObj__raftLastApplied)
 
     @property
     def applied_index(self) -> int:
         """The last entry that is applied to the state."""
-        return self.raftLastApplied
+        return self._SyncObj__raftLastApplied
 
     @applied_index.setter
     def applied_index(self, index: int) -> None:
         self._SyncObj__raftLastApplied = index
-        self._SyncObj__raftCommitIndex = max(self.raftCommitIndex, index)
+        self._SyncObj__raftCommitIndex = max(self._SyncObj__raftCommitIndex, index)
 
     @property
     def has_committed_in_term(self) -> bool:
@@ -179,6 +180,7 @@ class RaftCore(EmbeddedSyncObj):
         """
         self._log_adapter.postpones_mark = is_disk_busy
         self.doTick(0.0)
+        self.may_campaign = False
 
     def next_timeout(self) -> float:
         """Return a random election timeout in seconds."""

@@ -77,8 +77,9 @@ class LogFixes:
         if message.reset:
             # Ask for everything after our commit index. What is committed matches any leader.
             return replace(message, next_index=self._raft.commit_index + 1)
-        if message.success and self._proven_index is not None:
-            return replace(message, next_index=min(message.next_index, self._proven_index + 1))
+        proven_index = self._proven_index
+        if message.success and proven_index is not None and message.next_index > proven_index + 1:
+            return replace(message, next_index=proven_index + 1)
         return message
 
     def _handle(self, peer: str, message: AppendEntries, proven_index: int) -> None:
@@ -122,7 +123,9 @@ class LogFixes:
 
     def acknowledged(self, peer: str, message: AppendReply) -> None:
         """Let SyncObj count an acknowledgement of the current term."""
-        message = replace(message, next_index=self._within_log(message.next_index))
+        end_of_log = self._raft.log[-1].index + 1
+        if message.next_index > end_of_log:  # rule 2
+            message = replace(message, next_index=end_of_log)
         if message.reset and self._just_resent(peer, message.next_index):
             # Other messages that were in flight reveal the same gap (rule 5). Without its flags,
             # this reply only shows that the follower is alive.
@@ -140,10 +143,6 @@ class LogFixes:
     def connected(self, peer: str) -> None:
         """Fill gaps at once on a new connection, since messages in flight were lost."""
         self._resent.pop(peer, None)
-
-    def _within_log(self, index: int) -> int:
-        """Limit a follower's next index to the one after this leader's last entry (rule 2)."""
-        return min(index, self._raft.log[-1].index + 1)
 
     def _just_resent(self, peer: str, index: int) -> bool:
         """Return whether this gap is being filled already. If not, note that it is from now on."""

@@ -222,8 +222,12 @@ class _Peer(Node):
     Its hash does not depend on PYTHONHASHSEED, so sets of members have a reproducible order.
     """
 
+    def __init__(self, name: str) -> None:
+        super().__init__(name)
+        self._hash = crc32(name.encode())
+
     def __hash__(self) -> int:
-        return crc32(self.id.encode())
+        return self._hash
 
 
 class _Nodes(dict[str, _Peer]):
