@@ -476,7 +476,7 @@ class RaftNode:
         if not raft.is_leader:
             self._applier.apply(raft)
         else:
-            if raft.commit_index < raft.log[-1].index:
+            if raft.may_commit:
                 raft.tick()
             if raft.is_leader:
                 self._replicator.send()

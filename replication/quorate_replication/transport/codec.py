@@ -254,7 +254,7 @@ class Layout:
         """Return a message's frame. Raises ValueError or struct.error if it may not be sent."""
         if self._check is not None:
             self._check(message)
-        values = (field.convert(getattr(message, name)) for name, field in self._fields)
+        values = [field.convert(getattr(message, name)) for name, field in self._fields]
         head = self._head_struct.pack(*self._preamble, *values)
         return head if self._tail is None else head + self._tail.pack(message)
 

@@ -8,6 +8,8 @@ Rule 2: only the reply to `Hello` is ever received here.
 Rule 3: `connected` is reported once, then `disconnected` once, unless we stop.
 Rule 4: dialers share no thread, queue or reserved descriptor, so one peer cannot hold up another.
 Rule 5: a peer that calls is up, and is dialed at once.
+Rule 6: `Proposed` waits for the next message, and shares its write. That is usually the entry
+itself. The peer needs it only before the news of the commit, which is a later message too.
 """
 
 import asyncio
@@ -35,6 +37,7 @@ from quorate_replication.transport.interface import REJECTION_SUMMARIES, is_perm
 from quorate_replication.transport.messages import (
     HandshakeMessage,
     Message,
+    Proposed,
     Rejected,
     RejectReason,
     Welcome,
@@ -139,6 +142,7 @@ class OutboundConnection(Connection):
         self._peer = peer
         self._handshake_s = handshake_s
         self._send_queue: SendQueue | None = None
+        self._held_frames = b""  # rule 6
         self._handshake_timer: asyncio.TimerHandle | None = None
 
     @property
@@ -150,7 +154,14 @@ class OutboundConnection(Connection):
         """Queue a message. Return False if there is no room, or the connection has ended."""
         if self.closed or self._send_queue is None:
             return False
-        return self._send_queue.add(framed(encode(message)))
+        frames = self._held_frames + framed(encode(message))
+        if isinstance(message, Proposed):
+            self._held_frames = frames
+            return True
+        is_queued = self._send_queue.add(frames)
+        if is_queued:
+            self._held_frames = b""
+        return is_queued
 
     def finish(self) -> None:
         """Close it once what is queued is sent; report no further events."""

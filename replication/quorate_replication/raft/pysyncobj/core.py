@@ -82,6 +82,12 @@ class RaftCore(EmbeddedSyncObj):
         return self.is_leader and first_index is not None and self.raftCommitIndex >= first_index
 
     @property
+    def may_commit(self) -> bool:
+        """Whether this leader's next tick may commit: it is alone, or a peer is past its commit."""
+        match_indexes = self._SyncObj__raftMatchIndex.values()
+        return not self.voters or max(match_indexes, default=0) > self._SyncObj__raftCommitIndex
+
+    @property
     def transfer_requested(self) -> bool:
         """Whether the leader asked this member to take over, and it has not tried yet."""
         return self._SyncObj__transferInProgress
