@@ -10,6 +10,8 @@ Rule 2: a follower that needs compacted entries is sent the snapshot (`compactio
 Rule 3: every follower gets a heartbeat in each period. It learns of a commit at once if it waits
 for it, otherwise within `COMMIT_LAG_S`.
 Rule 4: no message is built for a follower that cannot receive it.
+Rule 5: a follower that a commit does not need may get entries a moment later (`fanout`). Its
+heartbeat and its news of commits then wait with them.
 """
 
 import logging
@@ -20,6 +22,7 @@ from heapq import heappop, heappush
 from typing import NamedTuple
 
 from quorate_replication.raft.compaction import SnapshotSender
+from quorate_replication.raft.fanout import Fanout
 from quorate_replication.raft.pysyncobj.core import RaftCore
 from quorate_replication.raft.timeouts import AdaptiveTimeouts
 from quorate_replication.storage.wal import WriteAheadLog
@@ -49,6 +52,10 @@ class CommitWaiters:
     def add(self, peer: str, index: int) -> None:
         """Record that the follower waits for this entry's commit."""
         heappush(self._indexes[peer], index)
+
+    def has_waiter(self, peer: str) -> bool:
+        """Return whether the follower waits for any commit."""
+        return bool(self._indexes[peer])
 
     def is_waiting(self, peer: str, commit_index: int) -> bool:
         """Return whether the follower waits for an entry up to `commit_index`."""
@@ -132,6 +139,7 @@ class Replicator:
         self._room = room
         self._inflights = defaultdict[str, _Inflights](_Inflights)
         self._last_sent: dict[str, _LastSent] = {}
+        self._fanout = Fanout(raft, commit_waiters.has_waiter)
 
     def send(self) -> None:
         """Send each follower its missing entries or a heartbeat."""
@@ -139,7 +147,10 @@ class Replicator:
         last_index = raft.log[-1].index
         commit_index = raft.commit_index
         now = raft.now()
+        self._fanout.plan(now)
         for peer in raft.peers:
+            if self._fanout.is_deferred(peer, now):
+                continue
             lacks_entries = raft.next_index(peer) <= last_index
             is_due = lacks_entries or self._is_heartbeat_due(peer, commit_index, now)
             if is_due and self._room(peer) > 0:
@@ -167,22 +178,24 @@ class Replicator:
         """
         commit_index = self._raft.commit_index
         now = self._raft.now()
-        waits_s: list[float] = []
+        waits_s = [self._heartbeat_s, self._fanout.idle_s(now)]
         for last_sent in self._last_sent.values():
             if last_sent.commit_index != commit_index:
-                return COMMIT_LAG_S
+                waits_s.append(COMMIT_LAG_S)
             remaining_s = last_sent.sent_at + self._heartbeat_s - now
             if remaining_s > 0:
                 waits_s.append(remaining_s)
-        return min(waits_s, default=self._heartbeat_s)
+        return min(waits_s)
 
     def acknowledged(self, peer: str, next_index: int) -> None:
         """Note that a follower has acknowledged everything before `next_index`."""
         self._inflights[peer].acknowledged(next_index)
+        self._fanout.acknowledged(peer, next_index)
 
     def reset_peer(self, peer: str) -> None:
         """Forget the messages in flight to a follower: they were lost or rejected."""
         self._inflights[peer].clear()
+        self._fanout.reset_peer(peer)
         self._last_sent.pop(peer, None)
 
     def _send_to(self, peer: str) -> None:
@@ -207,6 +220,7 @@ class Replicator:
                 return
             raft.set_next_index(peer, entries[-1].index + 1)
             inflights.add(entries[-1].index, size)
+            self._fanout.sent(peer, entries[-1].index, raft.now())
             position += len(entries)
 
     def _send_heartbeat(self, peer: str, previous: Entry) -> None:
