@@ -11,6 +11,7 @@ Words that the modules share:
   does not count at first, because it may have forgotten a vote or an entry (`storage.identity`).
 - A *sync* makes the log durable on this member's disk. It blocks the Raft thread.
 - A *step* is one call of `RaftNode.step`, which syncs and then does everything that is due.
+  A *quick step* does only what entries need.
 
 "The dissertation" is Diego Ongaro's "Consensus: Bridging Theory and Practice". "Rule 2" in a
 comment means that rule in the docstring of the class, or else of the module.

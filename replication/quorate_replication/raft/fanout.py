@@ -6,9 +6,10 @@ sync, and do not compete with the commit for the leader's time. Paxos calls this
 A follower's *round trip* is the time from sending it entries to its acknowledgement.
 
 Rule 1: a follower that waits for a commit gets new entries at once. So does one that lags.
-Rule 2: entries are deferred for another follower only if a majority gets them at once, and those
-round trips are at most twice its own. So a slow or distant member delays no commit for long.
-Rule 3: entries are deferred for at most `MAX_DEFERRAL_S`, whatever becomes of that majority.
+Rule 2: entries are deferred for another follower only if a majority gets them at once, whose round
+trips are short, and at most twice its own. So no commit is left to a slow or distant member.
+Rule 3: deferred entries are sent in the first step after `MAX_DEFERRAL_S`, whatever has become of
+that majority.
 """
 
 import math
@@ -18,6 +19,8 @@ from collections.abc import Callable
 from quorate_replication.raft.pysyncobj.core import RaftCore
 
 MAX_DEFERRAL_S = 0.01
+MAX_ROUND_TRIP_S = 0.005
+"""With slower disks or links, deferring saves little, and the late sync delays other requests."""
 MAX_DEFERRED_ENTRIES = 8
 """A follower that lacks more than this lags (rule 1)."""
 SMOOTHING = 0.25
@@ -86,7 +89,7 @@ class Fanout:
                 continue
             self._deferred_until.pop(peer, None)
             # The match index of a disk that does not count stays 0.
-            if peer in raft.voters and raft.match_index(peer) and round_trip_s < math.inf:
+            if peer in raft.voters and raft.match_index(peer) and round_trip_s <= MAX_ROUND_TRIP_S:
                 chosen_s.append(round_trip_s)
 
     def _is_dispensable(self, peer: str, round_trip_s: float, chosen_s: list[float]) -> bool:
