@@ -19,7 +19,7 @@ from typing import NamedTuple
 
 from beside_etcd.casting import etcd_keys
 from beside_etcd.etcd import Etcd
-from beside_etcd.load import Answers, Load
+from beside_etcd.load import Answers, Load, Way
 from beside_etcd.processes import Processes
 from beside_etcd.quorate import Quorate
 from quorate_client import Client
@@ -111,6 +111,7 @@ def main() -> None:
     parser.add_argument("commits", nargs="*", help="to run beside this checkout")
     parser.add_argument("--rounds", type=int, default=9)
     parser.add_argument("--in-flight", type=int, nargs="+", choices=BALLOTS, default=[1])
+    parser.add_argument("--secret", action="store_true", help="cast secret ballots")
     given = parser.parse_args()
     voters = max(BALLOTS[in_flight] for in_flight in given.in_flight)
 
@@ -135,7 +136,11 @@ def main() -> None:
                 keys = etcd_keys(f"{in_flight}/{number}", count)
                 rounds["etcd"].append(measure(etcd, partial(etcd.cast, load, in_flight, keys)))
                 for name, quorate in quorates.items():
-                    cast = partial(quorate.cast, load, in_flight, quorate.ballots(count))
+                    if given.secret:
+                        sealed = quorate.sealed_ballots(count)
+                        cast = partial(quorate.cast_sealed, load, Way.CALLS, in_flight, sealed)
+                    else:
+                        cast = partial(quorate.cast, load, in_flight, quorate.ballots(count))
                     rounds[name].append(measure(quorate, cast))
             sys.stdout.writelines(table(rounds, in_flight))
             sys.stdout.flush()
