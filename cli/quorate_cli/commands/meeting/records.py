@@ -1,7 +1,7 @@
 """The commands for after a meeting: `minutes` and `audit`."""
 
 import json
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Annotated
 from zoneinfo import ZoneInfo
@@ -21,6 +21,7 @@ from quorate_cli.output import console
 from quorate_cli.output.meetings import agenda_json, attendees_json, meeting_json, vote_json
 from quorate_client import Client, QuorateError
 from quorate_client.files.io import write_file
+from quorate_counting.answers import Answer
 from quorate_counting.publishing.export import write_json
 from quorate_office.meetings import minutes_notes as notes
 from quorate_office.meetings.attendance import Attendee
@@ -162,12 +163,28 @@ def _record_json(content: Minutes, record: VoteRecord) -> dict[str, object]:
         "result": json.loads(write_json(record.publication)) if record.publication else None,
         "note": content.notes.get(notes.vote_field(record.vote.name)),
         "tellers": list(record.tellers),
-        "roll_call_votes": [_named_ballot_json(ballot) for ballot in record.roll_call],
+        "roll_call_votes": [_named_ballot_json(record, ballot) for ballot in record.roll_call],
     }
 
 
-def _named_ballot_json(ballot: NamedBallot) -> dict[str, object]:
-    return ballot._asdict() | {"holder": ballot.holder or None}
+def _named_ballot_json(record: VoteRecord, ballot: NamedBallot) -> dict[str, object]:
+    fields = ballot._asdict() | {"holder": ballot.holder or None}
+    if ballot.answers is not None:
+        fields["answers"] = [
+            _without_spellings(answer, record.accepted.get(question.id, {}))
+            for question, answer in zip(record.vote.draft.questions, ballot.answers, strict=True)
+        ]
+    return fields
+
+
+def _without_spellings(answer: Answer | int, name_by_spelling: Mapping[str, str]) -> object:
+    """Return an answer with the accepted name of each write-in, or None if it has none."""
+    if isinstance(answer, int):  # a spoilt paper
+        return answer
+    return [
+        {"write_in": name_by_spelling.get(entry)} if isinstance(entry, str) else entry
+        for entry in answer
+    ]
 
 
 @with_settings
