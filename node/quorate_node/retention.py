@@ -50,6 +50,11 @@ class RetentionTask:
         self._results = results
         self._schedule = _Schedule(None, [])
         self._too_large = set[str]()  # the elections whose results cannot replace their ballots
+        self._awaiting_review = dict[str, object]()
+        """The elections that wait for a review of write-ins, with the version that said so.
+
+        Only an officer's action ends that wait, so they are checked again only after a change.
+        """
 
     async def run(self) -> None:
         """Run until cancelled."""
@@ -73,6 +78,7 @@ class RetentionTask:
             expiry
             for expiry in self._schedule.expiries
             if expiry.election_name not in self._too_large
+            and self._awaiting_review.get(expiry.election_name) != self._schedule.version
         ]
         if not expiries:
             return None
@@ -111,6 +117,10 @@ class RetentionTask:
         if kept_result is Outcome.RESULT_TOO_LARGE:
             log.warning("the ballots of %r stay: its result is too large to keep instead", name)
             self._too_large.add(name)
+        elif kept_result is Outcome.AWAITS_WRITE_INS:
+            if name not in self._awaiting_review:
+                log.warning("the ballots of %r stay until an officer reviews its write-ins", name)
+            self._awaiting_review[name] = self._schedule.version
         elif isinstance(kept_result, pb.KeptResult):
             command = pb.Command(expire_election=pb.ExpireElection(name=name, kept=kept_result))
             if await self._replica.propose(command, TIMEOUT_S) is Outcome.ACCEPTED:

@@ -89,3 +89,17 @@ async def test_an_election_that_is_still_being_counted_delays_no_other():
     node = Node(DUE)
     node.results.result_to_keep.side_effect = [NotCommitted("counting"), KeptResult(), KeptResult()]
     assert await node.run_two_rounds() == ["b", "a"]
+
+
+async def test_an_election_that_awaits_its_review_is_reported_and_not_polled(caplog):
+    node = Node(DUE)
+    node.results.result_to_keep.return_value = Outcome.AWAITS_WRITE_INS
+    assert await node.run_two_rounds() == []
+    assert node.results.result_to_keep.call_count == 2
+    assert caplog.text.count("the ballots of 'a' stay until an officer reviews") == 1
+
+
+async def test_an_election_that_awaited_its_review_is_tried_again_after_a_change():
+    node = Node(DUE)
+    node.results.result_to_keep.side_effect = [Outcome.AWAITS_WRITE_INS, KeptResult(), KeptResult()]
+    assert await node.run_two_rounds() == ["b", "a"]
