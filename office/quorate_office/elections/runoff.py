@@ -116,11 +116,7 @@ def questions_to_repeat(publication: Publication) -> tuple[Question, ...]:
         if result.decision != "undecided":
             continue
         standing = [choice for choice in question.candidates if choice not in result.withdrawn]
-        repeated = with_candidates(question, standing or question.candidates)
-        if question.write_ins:  # written names can still make up the number of choices
-            most = len(repeated.choices) + question.max_write_ins
-            repeated = replace(repeated, min=min(question.min, most), max=min(question.max, most))
-        questions.append(repeated)
+        questions.append(with_candidates(question, standing or question.candidates))
     return tuple(questions)
 
 

@@ -136,3 +136,8 @@ def test_roll_call_adds_up_only_with_the_review_that_an_officer_signed(shown, si
     rows = [review_row(signed)] if signed else []
     problems = audit_offline.roll_call_problems(published(ANSWERS, shown), entitled, rows, votes)
     assert (not list(problems)) == adds_up
+
+
+def test_repeat_keeps_a_maximum_above_the_number_of_fields_for_names():
+    question = asking("chair", choices=["Ann"], seats=25, write_ins=True)
+    assert runoff.questions_to_repeat(published([["Zoe"]], question=question)) == (question,)
