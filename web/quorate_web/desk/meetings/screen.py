@@ -7,7 +7,7 @@ result off the screen.
 from quorate_client import GetResultsOutcome, Meeting, MeetingState, MeetingVote, VoteState
 from quorate_counting.decision import awaits_casting_vote
 from quorate_office.meetings import votes
-from quorate_office.meetings.overview import CountedVote, Item, describe_vote, may_review
+from quorate_office.meetings.overview import CountedVote, Item, describe_vote
 from quorate_office.publishing import read_publication
 from quorate_web.desk.request import DeskContext
 
@@ -58,7 +58,8 @@ async def _read_result(
     counted = CountedVote(publication, sealed)
 
     is_tied = any(awaits_casting_vote(question, result) for question, result in publication.counted)
-    if not is_tied and not may_review(vote, counted):
+    # `sealed` is newer than `results`, so a review may lie between them even if it says final.
+    if not is_tied and not publication.has_unreviewed:
         if len(cache) >= MAX_CACHED_RESULTS:
             cache.clear()
         cache[key] = counted
