@@ -27,6 +27,15 @@ class Written(NamedTuple):
     content: bytes
 
 
+class _Reader(NamedTuple):
+    """A voter, with their own language and the name that begins their subject. Both may be ""."""
+
+    letter: Letter
+    address: str
+    language: str
+    addressee: str
+
+
 class Writer:
     """The mails of one round of a run.
 
@@ -59,9 +68,11 @@ class Writer:
         """Write some mails, in place of those that were not taken."""
         self._expires_at = time.monotonic() + KEPT_S
         self._written = {}
-        composed = [self._compose(delivery) for delivery in deliveries]
-        for delivery, (mail, language) in zip(deliveries, composed, strict=True):
-            content = encode(mail, self._sender, delivery.token, language)
+        with self._book.store.reading():  # otherwise each query locks the file by itself
+            readers = [self._look_up(delivery) for delivery in deliveries]
+        mails = [self._compose(reader) for reader in readers]
+        for delivery, mail in zip(deliveries, mails, strict=True):
+            content = encode(mail, self._sender, delivery.token, mail.language)
             self._written[delivery.token] = Written(mail.to, content)
 
     def take(self, delivery: Delivery) -> Written | None:
@@ -69,10 +80,11 @@ class Writer:
         written = self._written.pop(delivery.token)
         return written if self._book.is_current(self._letters[delivery.voter]) else None
 
-    def _compose(self, delivery: Delivery) -> tuple[Mail, str]:
-        """Return a mail, and its language."""
+    def _look_up(self, delivery: Delivery) -> _Reader:
         letter = self._letters[delivery.voter]
-        composer = self._composer_in(self._book.language(letter))
         address = parse_email(delivery.address)
-        mail = composer.compose(letter, address, addressee=self._book.addressee(letter))
-        return mail, composer.language
+        return _Reader(letter, address, self._book.language(letter), self._book.addressee(letter))
+
+    def _compose(self, reader: _Reader) -> Mail:
+        composer = self._composer_in(reader.language)
+        return composer.compose(reader.letter, reader.address, addressee=reader.addressee)

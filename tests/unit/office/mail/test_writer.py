@@ -1,6 +1,6 @@
 """Mails are written ahead, and leave only while they are recent and their voter is unchanged."""
 
-from unittest.mock import Mock
+from unittest.mock import MagicMock, Mock
 
 import pytest
 
@@ -14,12 +14,12 @@ ADA = Delivery("ada", "Ada", "ada@example.org", "", "t1", State.WAITING)
 
 @pytest.fixture
 def book():
-    return Mock(**{"is_current.return_value": True})
+    return MagicMock(**{"is_current.return_value": True})
 
 
 @pytest.fixture
 def writer(book):
-    composer = Mock(language="en", **{"compose.return_value": Mail(ADA.address, "Vote", "", "")})
+    composer = Mock(**{"compose.return_value": Mail(ADA.address, "Vote", "", "")})
     letter = Letter(1, "ada", "members", 1, "", "", ADA.address)
     return writing.Writer(book, [letter], Sender("", "vote@example.org"), lambda _: composer)
 
