@@ -91,7 +91,7 @@ def test_desk_keeps_decisions_through_errors_and_signs_what_it_has_previewed(cha
     # The rows are: Zoe Park, Z. Park, zoe park, MARKUP, Ann Archr.
     with officer_at_desk(Path.cwd()) as desk:
         assert "Repeat this vote" not in desk.open(f"/election?name={chair.name}")
-        assert "Looks like" in desk.follow("Review the write-ins")
+        assert "Looks like Ann Archer on the ballot" in desk.follow("Review the write-ins")
         page = desk.browser.get(f"/election/write-ins?name={chair.name}").text
         assert MARKUP not in page
         assert not re.search(r"<option[^>]* selected", page)

@@ -7,6 +7,7 @@ Rule 2. Names that differ only in case, accents, punctuation or word order are o
 """
 
 import unicodedata
+from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
@@ -21,8 +22,9 @@ from quorate_proto.signing.folding import fold
 
 MAX_COMPARED = 1000
 """The spellings of one question that get suggestions: those with the most votes."""
-_MAX_PER_KEY = 10
-"""Voters choose the spellings, so they must not be able to make us compare all pairs."""
+# Voters choose the spellings, so these limits bound the work of comparing them.
+_MAX_NAMES_COMPARED = 10
+_MAX_CHARS_FOR_TYPOS = 50
 
 Decisions = Mapping[str, str | None]
 """For each decided spelling, the name that it counts for, or None if it is invalid."""
@@ -113,27 +115,31 @@ class _NameIndex:
 
     def __init__(self) -> None:
         self._names = list[str]()
-        self._positions_by_key = dict[str, list[int]]()
+        self._positions_by_person = dict[str, list[int]]()
+        self._positions_by_variant = dict[str, list[int]]()
 
     def add(self, name: str) -> None:
-        for key in variant_keys(name, is_query=False) | _person_keys(name):
-            positions = self._positions_by_key.setdefault(key, [])
-            if len(positions) < _MAX_PER_KEY:
-                positions.append(len(self._names))
+        position = len(self._names)
         self._names.append(name)
+        for key in _person_keys(name):
+            self._positions_by_person.setdefault(key, []).append(position)
+        if len(name) <= _MAX_CHARS_FOR_TYPOS:
+            for key in variant_keys(name, is_query=False):
+                self._positions_by_variant.setdefault(key, []).append(position)
 
     def find(self, text: str) -> list[str]:
         """Return the similar names, in the order in which they were added."""
-        person_keys = _person_keys(text)
-        positions = set[int]()
-        for key in variant_keys(text, is_query=True) | person_keys:
-            positions.update(self._positions_by_key.get(key, ()))
-        similar = list[str]()
-        for position in sorted(positions)[: 2 * _MAX_PER_KEY]:
-            name = self._names[position]
-            if person_keys & _person_keys(name) or look_alike(text, name):
-                similar.append(name)
-        return similar
+        similar = set[int]()
+        for key in _person_keys(text):
+            similar.update(self._positions_by_person.get(key, ()))
+        shared_keys = Counter[int]()
+        if len(text) <= _MAX_CHARS_FOR_TYPOS:
+            for key in sorted(variant_keys(text, is_query=True)):
+                shared_keys.update(self._positions_by_variant.get(key, ()))
+        for position, _ in shared_keys.most_common(_MAX_NAMES_COMPARED):
+            if look_alike(text, self._names[position]):
+                similar.add(position)
+        return [self._names[position] for position in sorted(similar)]
 
 
 def _person_keys(name: str) -> set[str]:

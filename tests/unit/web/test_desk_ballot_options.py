@@ -131,3 +131,11 @@ def test_secret_ballot_without_room_for_its_write_ins_is_refused_when_it_is_save
     [error] = raised.value.errors
     assert error.field == "q1.write_ins"
     assert "no room for %(count)s write-ins" in error.message.text
+
+
+@pytest.mark.long
+def test_summary_of_a_draft_states_its_write_ins(desk):
+    typed = {"title": "Board", "groups": "g", "sealed": "no", "do": "save", "q0.write_ins": "yes"}
+    typed |= {f"q0.{name}": value for name, value in BOARD.items()}
+    summary = desk.post("/draft/write", data={**shown(desk.get("/draft/new").text), **typed}).text
+    assert "Voters may write in other names." in summary

@@ -10,6 +10,7 @@ from quorate_counting.publishing.rule_wording import (
     describe_reading,
     describe_rules,
     describe_tie_rule,
+    describe_vote_limits,
 )
 from quorate_counting.questions import Question
 from quorate_counting.registry import PLURALITY
@@ -67,4 +68,6 @@ def _describe_method(ctx: DeskContext, question: Question) -> list[str]:
     sentences.append(gettext("Seats: {}.").format(question.seats))
     localizer = ctx.site.renderer.localizers[ctx.language]
     sentences += [localizer.render(instruction) for instruction in instructions(question)]
+    if question.write_ins:  # a ballot shows that by its field, and the other limits in words
+        sentences += describe_vote_limits(question, gettext)
     return sentences
