@@ -33,7 +33,7 @@ SEEDS = 10
 
 # The kinds of fault that expose it soon, the nodes, a seed that finds it, and the symptom.
 SIMULATED = {
-    "ack-before-sync": ("lose_a_copy", 3, 5, "lost on|applied another entry|contradicts entry"),
+    "ack-before-sync": ("lose_a_copy", 3, 3, "lost on|applied another entry|contradicts entry"),
     "leader-counts-itself-before-sync": ("lose_a_copy", 3, 1, "applied another entry"),
     "no-folder-sync": ("crash_all", 3, 1, "keeps ballots of"),
     "snapshot-not-synced": ("crash_all crash_one", 3, 1, "snapshot is damaged"),
