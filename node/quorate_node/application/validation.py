@@ -208,7 +208,8 @@ def find_warnings(
     yield from _empty_group_warnings(empty_groups, groups)
 
     for number, question in enumerate(definition.questions, 1):
-        if len(question.choices) == 1 and not question.counting_method.yes_or_no:
+        has_alternative = question.counting_method.yes_or_no or question.write_ins
+        if len(question.choices) == 1 and not has_alternative:
             yield Message(
                 f"question {number} has only one choice; to offer several, give each separately",
                 code="one-choice",

@@ -36,6 +36,11 @@ def test_a_question_with_one_choice_gets_a_warning() -> None:
     assert reported.startswith("question 1 has only one choice")
 
 
+def test_a_sole_candidate_beside_write_ins_gets_no_warning() -> None:
+    question = Question("1", "Who?", ("Ann",), "plurality", write_ins=True)
+    assert not list(find_warnings(replace(define(), questions=(question,)), ["Staff"], {}))
+
+
 def test_choices_that_differ_in_a_sign_get_no_warning() -> None:
     assert not list(find_warnings(define("C", "C++", "-", "+"), ["Staff"], {}))
 
