@@ -267,6 +267,8 @@ class Publication:
     @property
     def vouched(self) -> str:
         """A sentence on who vouches for the digest."""
+        if self.recounts:  # a review never changes `content`
+            return "This is the hash of the count before the review of write-ins."
         if self.about_sealed:
             return (
                 "A majority of the nodes has signed this count; its record has all that it needs."

@@ -84,3 +84,10 @@ def test_json_keeps_the_signed_result_beside_the_recount_and_a_casting_vote():
     assert (review["votes"], review["void"], review["result"]["counts"]) == (10, 1, [4, 8])
     assert json.loads(publication.content_with_recounts)["write_ins"] == {"q0": review["result"]}
     assert json.loads(write_json(publish(3)))["undecided"] == ["q0"]
+
+
+def test_reviewed_result_says_that_its_hash_is_of_the_count_before_the_review():
+    signed, reviewed = publish(3), publish(3, ACCEPTED)
+    assert reviewed.digest == signed.digest
+    assert "before the review" in list(result_lines(reviewed))[-1]
+    assert "before the review" not in list(result_lines(signed))[-1]
