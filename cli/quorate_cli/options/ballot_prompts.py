@@ -343,14 +343,15 @@ def _ask_votes(choice: str, votes_left: int, most: int, prompt: _Prompt) -> int:
         typed = prompt(f"  {choice} (votes left: {votes_left}): ")
         if typed == "-":  # as for any other question
             return 0
-        if not (typed.isascii() and typed.isdigit()):
-            console.print_note(f"type a whole number from 0 to {most}")
-        elif len(typed) <= _MAX_SCORE_DIGITS and int(typed) <= most:
+        is_number = typed.isascii() and typed.isdigit()
+        if is_number and len(typed) <= _MAX_SCORE_DIGITS and int(typed) <= most:
             return int(typed)
-        elif most:
+        if not most:
+            console.print_note("you have no votes left: type 0; you can change your answer later")
+        elif is_number:
             console.print_note(f"you can give this choice at most {most}")
         else:
-            console.print_note("you have no votes left: type 0; you can change your answer later")
+            console.print_note(f"type a whole number from 0 to {most}")
 
 
 def _describe_scale(question: Question) -> str:

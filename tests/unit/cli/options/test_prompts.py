@@ -301,6 +301,7 @@ def board_question(method: str, **settings: object) -> Question:
         ({}, ["0", "0", "0"], (), "blank"),
         ({}, ["2", "2", "1", "0"], (2, 1, 0), "at most 1"),
         ({}, ["3", "1", "0", "0"], (3, 0, 0), "no votes left"),
+        ({}, ["3", "x", "0", "0"], (3, 0, 0), "no votes left"),
         ({}, ["", "-1", "1.5", "00001x", "1", "1", "1"], (1, 1, 1), "whole number from 0 to 3"),
         ({"max_per_candidate": 2}, ["3", "2", "0", "0"], (2, 0, 0), "this choice at most 2"),
         ({"min": 2}, ["3", "0", "0", "2", "1", "0"], (2, 1, 0), "Vote for at least 2 of them."),
