@@ -99,6 +99,13 @@ def test_the_paper_grants_authority_for_a_dated_meeting_and_states_the_limit():
     assert "up to 3 proxies, and so may the chair" in page
 
 
+def test_the_paper_says_that_a_written_name_uses_a_cross():
+    question = Question("q", "Who?", ("A", "B"), "plurality", write_ins=True)
+    agenda = (AgendaItem(VoteDraft("Chair", (question,)), number="1"),)
+    about = replace(LetterElection.of_meeting("agm", TERMS), agenda=agenda)
+    assert "counts like a cross" in proxy_form(Mailing("Club", "", (), ballot=about), "en")
+
+
 def test_the_paper_has_the_votes_under_the_agendas_numbers():
     agenda = AgendaItem(VoteDraft("Report", ()), number="1"), AgendaItem(DRAFT, number="2")
     about = replace(LetterElection.of_meeting("agm", TERMS), agenda=agenda)
