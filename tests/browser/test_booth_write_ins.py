@@ -258,3 +258,18 @@ def test_each_written_name_uses_a_choice_and_reveals_the_next_field(page: Page) 
     assert page.evaluate("read()") == "answer-between"
     page.get_by_label("Cyn").uncheck()
     assert page.evaluate("read()") == ["Max", "Zoe"]
+
+
+def test_summary_warns_once_of_a_withdrawn_candidate_who_is_written_in(page: Page) -> None:
+    page.evaluate(
+        """async (question) => {
+          await (await import("/ui/i18n.js")).loadCatalogues();
+          const { voteSummary } = await import("/form/summary.js");
+          document.body.replaceChildren(voteSummary([question], [["ann", "cyn"]], { q: [2] }));
+        }""",
+        Question.from_json(ASKED | {"seats": 2}).as_json(),
+    )
+    expect(page.get_by_text("has withdrawn")).to_have_text(
+        ["Cyn has withdrawn. Your ballot is counted without them."]
+    )
+    expect(page.get_by_text("already on the ballot")).to_contain_text(["Ann"])

@@ -52,32 +52,27 @@ function answerSummary(question, answer, number, count, withdrawn) {
   const warning = (/** @type {{name: string}} */ values) =>
     _("%(name)s has withdrawn. Your ballot is counted without them.", values);
   const news = (/** @type {{name: string}} */ values) => _("%(name)s has withdrawn and cannot be chosen.", values);
+  const listed = (/** @type {{name: string}} */ values) => _("%(name)s is already on the ballot.", values);
+  const written = question.write_ins ? listedAmongWritten(question, answer) : [];
+  const meant = [...named, ...written];
   return make(
     "section",
     { class: "answer chosen", "aria-labelledby": id },
     heading,
     lines,
     gone.map((at) =>
-      make("p", { class: named.includes(at) ? "flaw" : "withdrawn" }, withName(named.includes(at) ? warning : news, () => question.choices[at])),
+      make("p", { class: meant.includes(at) ? "flaw" : "withdrawn" }, withName(meant.includes(at) ? warning : news, () => question.choices[at])),
     ),
-    question.write_ins && listedAmongWritten(question, answer, gone),
+    written.filter((at) => !gone.includes(at)).map((at) => make("p", { class: "hint" }, withName(listed, () => question.choices[at]))),
     left > 0 && make("p", { class: "hint" }, localized("review.left", { count: left })),
     isCumulative(question) && answer.length > 0 && unusedVotes(question, answer),
   );
 }
 
-/** Return a note for each listed candidate whose name the voter has written. @param {Question} question @param {any[]} answer @param {number[]} withdrawn */
-function listedAmongWritten(question, answer, withdrawn) {
+/** Return the listed choices whose names the voter has written. @param {Question} question @param {any[]} answer */
+function listedAmongWritten(question, answer) {
   const written = splitAnswer(answer).names.map((name) => name.toLowerCase());
-  const notes = [];
-  for (const [choice, name] of question.choices.entries()) {
-    if (!written.includes(name.toLowerCase())) continue;
-    const hasWithdrawn = withdrawn.includes(choice);
-    const note = (/** @type {{name: string}} */ values) =>
-      hasWithdrawn ? _("%(name)s has withdrawn. Your ballot is counted without them.", values) : _("%(name)s is already on the ballot.", values);
-    notes.push(make("p", { class: hasWithdrawn ? "flaw" : "hint" }, withName(note, () => name)));
-  }
-  return notes;
+  return [...question.choices.keys()].filter((choice) => written.includes(question.choices[choice].toLowerCase()));
 }
 
 /** @param {Question} question @param {number[]} answer */
