@@ -41,6 +41,7 @@ class WriteInsPage(Page):
     template = "desk/elections/write_ins.html"
 
     name: str
+    title: str
     back_url: str
     is_needed: bool
     """Whether the result has no decision without the review."""
@@ -132,6 +133,7 @@ async def _preview_or_sign(ctx: DeskContext, review: Review, *, signs: bool) -> 
 def _show_form(ctx: DeskContext, review: Review, errors: Sequence[FieldError] = ()) -> Response:
     page = WriteInsPage(
         name=review.name,
+        title=review.publication.title,
         back_url=_back_url(review),
         is_needed=review.publication.awaits_review,
         questions=lay_out(review, ctx.gettext),
