@@ -23,6 +23,7 @@ from screenshots.club import (
 )
 from screenshots.pictures import save, save_screen
 from support.clubs.electorates import codes_of
+from support.clubs.paper_club import vote_online
 from support.nodes.cluster import LocalCluster, free_ports
 from support.pages.hosted_desk import enrol
 from support.pages.trustee import BrowserTrustee
@@ -204,6 +205,26 @@ def paper(club: Club) -> None:
     save(page, "desk-paper-count", HEADER, ".columns")
 
 
+def write_ins(club: Club) -> None:
+    """Members write one name in three spellings, and an officer reviews them."""
+    club.import_members()
+    desk = club.desk
+    page = desk.open("/draft/new?template=person")
+    _fill(page, {"title": "Board", **CHAIR})
+    desk.press("button[formaction$='options=all']")
+    page.check("[name='q0.write_ins']")
+    name = _open_ordinary(desk)
+    club.vote(name, BY_MAIL[:4], "0102")
+    written = ("Zoe Park", "Zoe Park", "Zoe Park", "zoe park", "Z. Park", "Ann Archr", "Santa")
+    for member, spelling in zip(BY_MAIL[4:], written, strict=False):
+        club.call(partial(vote_online, name=name, login=member, vote=[[spelling]]))
+    _end_voting(desk, name)
+    desk.press("a[href^='/election/write-ins']")
+    for row, decision in enumerate(("new", "same-0", "same-0", "choice-0", "invalid")):
+        page.select_option(f"[name='w0.{row}']", decision)
+    save(page, "desk-write-ins", HEADER, _card("question-1"))
+
+
 def trustees(club: Club) -> None:
     """Three trustees are invited, and the first makes a key."""
     club.import_members()
@@ -306,7 +327,7 @@ def restored(club: Club) -> None:
 SCENES: Mapping[str, Callable[[Club], None]] = {
     scene.__name__.replace("_", "-"): scene
     for scene in (
-        *(first_steps, secret_ballot, ordinary_ballot, paper),
+        *(first_steps, secret_ballot, ordinary_ballot, paper, write_ins),
         *(trustees, meeting, hosted, restored),
     )
 }
