@@ -55,9 +55,10 @@ _OTHER_DAMAGE = ("Could not decode", "unsupported file format", "no such table")
 _PRIMARY_CODE_MASK = 0xFF  # the higher bits of an SQLite error code are details
 _FAILED_WRITES = {sqlite3.SQLITE_IOERR, sqlite3.SQLITE_CANTOPEN, sqlite3.SQLITE_READONLY}
 _COPY_ATTEMPTS = 5
-_SETTINGS = """
+_SETTINGS = f"""
     PRAGMA foreign_keys = ON; PRAGMA secure_delete = ON; PRAGMA temp_store = MEMORY;
     PRAGMA recursive_triggers = ON; PRAGMA fullfsync = ON; PRAGMA journal_size_limit = 4194304;
+    PRAGMA busy_timeout = {BUSY_TIMEOUT_S * 1000};
 """
 
 Values = Sequence[object] | Mapping[str, object]
@@ -107,6 +108,7 @@ class Store:
         self.is_on_disk = not copy and (create or has_just_joined or _is_writable(self.path))
         self._undo = ExitStack()
         self._has_change_log = False  # see `rows.start_log`
+        self._has_failed = False
         try:
             self._open()
         except LocalError:
@@ -142,7 +144,7 @@ class Store:
         with self._lock:
             file_identity = self._identity
             self._identity = None
-            if file_identity and self.is_shared:
+            if file_identity and self.is_shared and not self._has_failed:
                 self._finalizer.detach()
                 idle = Idle(self._database, file_identity, self._has_change_log)
                 self._database = _CLOSED
@@ -317,8 +319,14 @@ class Store:
                     self.query(statement)
                 if self._is_replaced():  # while this waited for its turn
                     self._database.rollback()
-            with self._database:
-                yield self._database
+            try:
+                with self._database:
+                    yield self._database
+            except BaseException:
+                # Its traceback may hold an unfinished cursor, which keeps the connection at an old
+                # state of the file. So no other store may get that connection.
+                self._has_failed = True
+                raise
 
     def _is_replaced(self) -> bool:
         return self._identity is not None and self._identity != identity(self.path)

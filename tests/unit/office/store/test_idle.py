@@ -1,7 +1,7 @@
 """A desk uses the connections to its shared store again."""
 
 import sqlite3
-from contextlib import closing
+from contextlib import closing, suppress
 from unittest.mock import Mock
 
 import pytest
@@ -58,3 +58,23 @@ def test_a_connection_to_a_replaced_file_is_not_used(folder):
         database.replace_store(folder, other)
     with Store(folder, catch_up=False) as store:
         assert store.query("SELECT * FROM marker") == []
+
+
+def test_one_stores_short_patience_is_not_passed_on(folder):
+    with Store(folder) as store:
+        store.query("PRAGMA busy_timeout = 200")
+    with Store(folder) as store:
+        assert store.query("PRAGMA busy_timeout") == [(database.BUSY_TIMEOUT_S * 1000,)]
+
+
+def test_a_read_that_a_failure_left_unfinished_hides_no_later_change(folder):
+    with Store(folder) as other:
+        for due in range(3):
+            other.query(ADD, (due,))
+        with Store(folder) as failed, suppress(LocalError), failed.reading() as connection:
+            unfinished = connection.execute("SELECT * FROM mail_reminders")  # as in a traceback
+            raise LocalError("the cluster does not answer")
+        other.query(ADD, (3,))
+        with Store(folder, catch_up=False) as store:
+            assert store.query(COUNT) == [(4,)]
+        del unfinished
