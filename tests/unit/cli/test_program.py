@@ -139,7 +139,8 @@ def test_errors_are_json_on_standard_output_if_asked_for(terminal: Terminal) -> 
     ("fault", "exit_code"), [(Fault.DENY, 7), (Fault.UNAUTHENTICATED, 7), (Fault.INVALID, 2)]
 )
 def test_refusals_have_their_exit_codes(terminal: Terminal, fault: Fault, exit_code: int) -> None:
-    terminal.cluster.everywhere(fault)
+    # A refusal lasts. The command first asks for a read token, and ignores a refusal there.
+    terminal.cluster.everywhere(*[fault] * 5)
     _, err = terminal.ask("vote", "lunch", "soup", *AS_ALICE, exit_code=exit_code)
     assert err.startswith("error: ")
 

@@ -201,6 +201,7 @@ def test_a_definition_round_trips_through_the_form() -> None:
             grades=("bad", "fair", "good") if METHODS[method].scale == "grades" else (),
             top=7 if METHODS[method].scale == "top" else 5,
             ties="none",
+            votes=4 if METHODS[method].cumulative else 0,
         )
         for number, method in enumerate(METHODS, 1)
         if not METHODS[method].one_choice

@@ -122,7 +122,13 @@ class Alone:
             for number in range(count):
                 reported = await replica.propose(registration(f"voter {number:03}"), TIMEOUT_S)
                 assert reported is Outcome.ACCEPTED
+            # A snapshot that is due begins only with the next full step.
+            await until(lambda: self.snapshot_index() > count - snapshot_entries)
             return (await replica.digest())[1]
+
+    def snapshot_index(self) -> int:
+        header = SnapshotStore(OsDisk(self.data)).header()
+        return 0 if header is None else header.index
 
 
 def one_of_two(alone: Alone, *, new_disk: bool = False) -> Driver:
