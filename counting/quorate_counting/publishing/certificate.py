@@ -47,10 +47,13 @@ def certificate(
     gettext: Translate = untranslated,
 ) -> Certificate:
     """Return a result's certificate. `format_time` takes microseconds since 1970 UTC."""
+    result_label = gettext("Result hash")
+    if publication.recounts:
+        result_label = gettext("Result hash, before the review of write-ins")
     hashes = (
         (gettext("Election name"), isolated(publication.name)),
         (gettext("Election hash"), publication.definition_hash),
-        (gettext("Result hash"), publication.digest),
+        (result_label, publication.digest),
     )
     return Certificate(
         heading=gettext("Certificate of result"),

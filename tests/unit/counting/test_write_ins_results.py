@@ -91,3 +91,10 @@ def test_reviewed_result_says_that_its_hash_is_of_the_count_before_the_review():
     assert reviewed.digest == signed.digest
     assert "before the review" in list(result_lines(reviewed))[-1]
     assert "before the review" not in list(result_lines(signed))[-1]
+
+
+def test_certificate_says_that_its_hash_is_of_the_count_before_the_review():
+    label = b"Result hash, before the review of write-ins"
+
+    assert label in write_certificate(publish(3, ACCEPTED))
+    assert label not in write_certificate(publish(3))
