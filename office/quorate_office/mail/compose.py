@@ -318,6 +318,7 @@ def html_template() -> jinja2.Template:
     environment = jinja2.Environment(
         autoescape=True, undefined=jinja2.StrictUndefined, trim_blocks=True, lstrip_blocks=True
     )
+    environment.globals.clear()  # the layout needs none, and each rendering would copy them
     environment.filters["with_breaks"] = _with_breaks
     return environment.from_string(
         resources.files(__package__ or "").joinpath("mail.html").read_text("utf-8")

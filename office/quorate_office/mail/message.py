@@ -133,9 +133,15 @@ def _header(text: str, name: str) -> str:
 def _part(subtype: str, text: str) -> str:
     """Return a part's headers and body. Plain ASCII stays readable, with its links unbroken."""
     encoding = "7bit"
-    longest_line = max(map(len, text.split("\n")))
-    if not text.isascii() or longest_line > _MAX_LINE_BYTES:
+    lines = text.split("\n")
+    if not text.isascii() or max(map(len, lines)) > _MAX_LINE_BYTES:
         encoding = "quoted-printable"
-        text = b2a_qp(text.encode()).decode()
-    headers = f"Content-Type: text/{subtype}; charset=utf-8\nContent-Transfer-Encoding: {encoding}"
-    return f"{headers}\n\n{text}".replace("\n", "\r\n")
+        lines = list(map(_quoted_printable, lines))
+    content_type = f"Content-Type: text/{subtype}; charset=utf-8"
+    return "\r\n".join([content_type, f"Content-Transfer-Encoding: {encoding}", "", *lines])
+
+
+@lru_cache(maxsize=256)  # most lines are the same for every voter
+def _quoted_printable(line: str) -> str:
+    """Return a line in that encoding, which breaks it if it is long."""
+    return b2a_qp(line.encode()).decode().replace("\n", "\r\n")

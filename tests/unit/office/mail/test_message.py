@@ -186,3 +186,14 @@ def test_standard_repeat_text_is_translated_unless_the_officer_changed_it(stored
 def test_a_correction_says_whether_one_can_vote_again(revote, advice):
     ballot = replace(MAILING.ballot, withdrawn=("Ben",), revote=revote)
     assert advice in compose(replace(MAILING, ballot=ballot), kind=Kind.CORRECTION).text
+
+
+def test_encoding_keeps_long_lines_and_the_spaces_at_their_ends():
+    text = f"{'ü' * 100} \n\n.\n{'a' * 75}=\t\n"
+    mail = compose()._replace(text=text)
+    content = encode(mail, Sender("", "club@example.org"), "0" * 32, "en")
+    plain = message_from_bytes(content).get_payload(0)
+    assert plain.get_payload(decode=True).decode() == text.replace("\n", "\r\n")
+    for line in plain.get_payload().split("\r\n"):
+        assert len(line) <= 76
+        assert line == line.rstrip()
