@@ -33,7 +33,13 @@ from quorate_office.roll.entries import Entry
 from quorate_office.roll.former_names import keep_for_meetings
 from quorate_office.roll.latecomers import CURRENT_STATES
 from quorate_office.roll.plan import Plan
-from quorate_office.roll.roll_copy import CodeState, accepts, code_state, voters_by_number
+from quorate_office.roll.roll_copy import (
+    CodeState,
+    accepts,
+    code_state,
+    in_pages,
+    voters_by_number,
+)
 from quorate_office.roll.stored_codes import Intent
 from quorate_proto.signing.roll import Add, Change, Reissue, Remove, hash_name
 from quorate_proto.v1.election_pb2 import Election
@@ -212,9 +218,13 @@ class RollUpdater:
 
     def _is_overtaken(self, new: Iterable[Entry]) -> bool:
         """Return whether another writer has added one of a plan's new voters since."""
-        letters = (self._code_list.get(entry.name) for entry in new)
-        numbers = (letter.number for letter in letters if letter is not None)
+        numbers = (letter.number for letter in self._listed(new))
         return any(True for _ in voters_by_number(self.client, numbers))
+
+    def _listed(self, entries: Iterable[Entry]) -> Iterator[Letter]:
+        """Yield the letters that the code list has for these entries."""
+        for logins in in_pages(entry.name for entry in entries):
+            yield from self._code_list.get_all(logins).values()
 
     def publish(
         self,
@@ -248,7 +258,8 @@ class RollUpdater:
     def _issue(self, new: Sequence[Entry], *, fresh: bool = False) -> None:
         """Give entries to new voters. With `fresh`, they all get other numbers and codes."""
         codes = self._code_list
-        returning = {entry.name for entry in new if intents.is_established(codes, entry.name)}
+        listed = (letter.name for letter in self._listed(new))
+        returning = {login for login in listed if intents.is_established(codes, login)}
         if fresh:
             intents.forget(codes, (codes[entry.name] for entry in new))
         for entry in new:
@@ -272,7 +283,7 @@ class RollUpdater:
         remaining = new
         while True:
             progress = partial(self._report_progress, done)
-            remaining = sorted(remaining, key=lambda entry: self._code_list[entry.name].number)
+            remaining = self._in_order_of_numbers(remaining)
             result = self.client.change_roll(self._additions(remaining, cluster), progress=progress)
             done += result.done
             remaining = remaining[result.done :]
@@ -285,6 +296,10 @@ class RollUpdater:
             self._keep_former_names(remaining)
             with self._code_list.saving():
                 self._issue(remaining, fresh=True)
+
+    def _in_order_of_numbers(self, new: Sequence[Entry]) -> list[Entry]:
+        numbers = {letter.name: letter.number for letter in self._listed(new)}
+        return sorted(new, key=lambda entry: numbers[entry.name])
 
     def _is_curable_by_new_entry(self, result: RollChanged) -> bool:
         """Return whether the roll has refused a number or a code that the code list can replace."""
@@ -305,12 +320,14 @@ class RollUpdater:
         self.progress(before + done)
 
     def _additions(self, new: Sequence[Entry], cluster: bytes) -> Iterator[RollChange]:
-        for entry in new:
-            letter = self._code_list[entry.name]
-            keys = entry.keys or public_keys_of(letter, cluster)
-            name_hash = hash_name(entry.name, letter.number, bytes.fromhex(letter.salt))
-            add = Add(letter.number, entry.group, entry.weight or 1, *keys, name_hash)
-            yield RollChange(add, entry.name)
+        for page in in_pages(new):
+            letters = self._code_list.get_all([entry.name for entry in page])
+            for entry in page:
+                letter = letters[entry.name]
+                keys = entry.keys or public_keys_of(letter, cluster)
+                name_hash = hash_name(entry.name, letter.number, bytes.fromhex(letter.salt))
+                add = Add(letter.number, entry.group, entry.weight or 1, *keys, name_hash)
+                yield RollChange(add, entry.name)
 
 
 def by_number(changes: Iterable[RollChange]) -> list[RollChange]:

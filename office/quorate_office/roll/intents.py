@@ -154,8 +154,9 @@ def send_details(
     count = 0
     for page in in_pages(voters):
         missing = list[VoterDetails]()
+        letters = {} if codes is None else codes.get_all([voter.name for voter in page])
         for voter in page:
-            letter = None if codes is None else codes.get(voter.name)
+            letter = letters.get(voter.name)
             if letter is not None and letter.number != voter.number:
                 letter = None
             details = _missing_details(voter, letter, names.get(voter.name), added, head.cluster)
@@ -229,13 +230,14 @@ def _settle_page(
 
 
 def _compare_with_roll(
-    codes: CodeList, intents: Iterable[_StoredIntent], roll: Mapping[str, Voter], cluster: bytes
+    codes: CodeList, intents: list[_StoredIntent], roll: Mapping[str, Voter], cluster: bytes
 ) -> _Settlement:
     settlement = _Settlement()
+    letters = codes.get_all({intent.letter.name for intent in intents})
     for intent in intents:
         login = intent.letter.name
         voter = roll.get(login)
-        listed = settlement.arrived.get(login) or codes.get(login)
+        listed = settlement.arrived.get(login) or letters.get(login)
         if voter is not None and _has_arrived(intent.kind, intent.letter, voter, cluster):
             letter = _entry_after(intent, listed, voter, cluster)
             settlement.arrived[login] = letter
