@@ -2,6 +2,7 @@
 
 import argparse
 import asyncio
+import gc
 import json
 import logging
 import os
@@ -142,4 +143,5 @@ def _browser(link: str, *, wanted: bool) -> Generator[None]:
 
 
 if __name__ == "__main__":
+    gc.freeze()  # so that no collection during an import or a mailing searches the modules
     sys.exit(main())
