@@ -239,13 +239,18 @@ class ClientBase:
             request.read_token = self._read_token(subject)
             return await self._query(method, request, as_officer=as_officer)
 
+        async def has_other_token() -> bool:
+            has_learnt = await self._learn_read_token(subject)
+            # Or another call has learnt it meanwhile.
+            return has_learnt or self._read_token(subject) != request.read_token
+
         try:
             response = await send()
         except NotFound:
-            if not await self._learn_read_token(subject):
+            if not await has_other_token():
                 raise
             return await send()
-        if is_missing(response) and await self._learn_read_token(subject):
+        if is_missing(response) and await has_other_token():
             return await send()
         return response
 

@@ -71,3 +71,22 @@ async def test_callers_read_token_is_tried_again_after_another_has_displaced_it(
     await scripted.client.get_election("budget")
     await scripted.client.get_election("board")
     assert sent_read_tokens(scripted) == [b"from a link", b"learnt", b"learnt", b"from a link"]
+
+
+async def test_read_is_repeated_with_a_token_that_another_call_has_just_learnt(
+    scripted, monkeypatch
+):
+    client = scripted.client
+    scripted.reply(GetElectionRequest, HIDDEN, HIDDEN, BOARD, BOARD)
+    token = GetReadTokenResponse(read_token=b"secret")
+    scripted.reply(GetReadTokenRequest, token, token)
+    await client.read_as(KEY)
+
+    async def overtaken(*args, **options):
+        monkeypatch.delattr(client, "get_read_token")
+        await client.get_election("board")
+        return await client.get_read_token(*args, **options)
+
+    monkeypatch.setattr(client, "get_read_token", overtaken)
+    assert (await client.get_election("board")).name == "board"
+    assert sent_read_tokens(scripted) == [b"", b"", b"secret", b"secret"]
