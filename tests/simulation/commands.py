@@ -77,7 +77,7 @@ def vote(election: str, voter: str, choice: str, request_id: bytes) -> pb.Comman
 
 
 def vote_by_bylaws(election: str, voter: str, choice: str, request_id: bytes) -> pb.Command:
-    """Return the command that gives a choice the only yes, and two of three cumulative votes."""
+    """Return the command that gives a choice the only yes and two votes, and writes it in."""
     number = CHOICES.index(choice)
     grades = [2 if other == choice else 0 for other in CHOICES]
     votes = [0] * len(CHOICES)
@@ -87,7 +87,7 @@ def vote_by_bylaws(election: str, voter: str, choice: str, request_id: bytes) ->
         request_id=request_id,
         bearer=_bearer(voter),
         election_name=election,
-        vote=to_json([grades, votes]),
+        vote=to_json([grades, votes, [f"{choice}!"]]),
     )
     return pb.Command(cast_ballot=command)
 

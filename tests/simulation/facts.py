@@ -19,7 +19,7 @@ _LOGGED = tuple(
     b'"what":"%b"}' % what
     for what in (
         *b"draft close close-early freeze thaw outcome resume".split(),
-        *(b"withdraw-candidate", b"casting-vote"),
+        *(b"withdraw-candidate", b"casting-vote", b"write-ins"),
         *b"delete erase retention clock-back".split(),
         *b"meeting meeting-begin meeting-vote meeting-proxy meeting-revoke".split(),
         *b"meeting-end meeting-show paper paper-ballots paper-done".split(),

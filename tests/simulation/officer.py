@@ -1,6 +1,7 @@
 """An officer who drafts, announces, extends, closes and annuls elections of several questions.
 
 Half of them have a motion with a quorum. Candidates withdraw, and the chair decides ties.
+Write-ins are reviewed.
 
 After the end, nodes report what they have counted. Every reader of a closed election must
 have read the same as everybody else, so nobody's count ever differs.
@@ -13,6 +14,7 @@ from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from functools import partial
 from hashlib import sha256
+from typing import Any
 
 from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
@@ -37,6 +39,7 @@ _CANDIDATES = {"text": "Who?", "choices": list(commands.CHOICES)}
 BYLAWS = (
     Question.from_json({"id": "1", "method": "yes-no-abstain", "max_yes": 1, **_CANDIDATES}),
     Question.from_json({"id": "2", "method": "cumulative", "seats": 2, "votes": 3, **_CANDIDATES}),
+    Question.from_json({"id": "3", "method": "plurality", "write_ins": True, **_CANDIDATES}),
 )
 
 
@@ -111,7 +114,24 @@ class SimOfficer:
             return
         await self._count(name)
         if result := await self._count(name):  # as a second node does
-            await self._decide(name, json.loads(result)["questions"][0].get("decision") == "tied")
+            first, *_, last = json.loads(result)["questions"]
+            await self._decide(name, first.get("decision") == "tied")
+            if "write_ins" in last:
+                await self._review(name, last)
+
+    async def _review(self, name: str, result: dict[str, Any]) -> None:
+        """Declare all write-ins invalid, twice. Only the first review counts."""
+        write_ins = result["write_ins"] | {"moved": result["counts"], "names": []}
+        recount = {field: result[field] for field in ("blank", "counts", "id")}
+        recount |= {"void": result["valid"], "write_ins": write_ins}
+        questions = [{"accepted": [], "question": result["id"], "result": recount}]
+        for due in (Outcome.ACCEPTED, Outcome.WRITE_INS_REVIEWED):
+            review = act("write-ins", act_id=self._id(), name=name, questions=questions)
+            outcome = await self._ask(review, facts.acted(review.act.id))
+            if outcome is None:  # the run is over
+                return
+            if outcome is not due:
+                self._history.expectations.append(f"a review in {name} got {outcome.name}")
 
     async def _decide(self, name: str, is_tied: bool) -> None:
         """Give a casting vote twice. Only the first counts, and only after a tie."""

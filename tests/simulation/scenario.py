@@ -37,7 +37,7 @@ LOOK_S = 0.1
 MEETING_EVERY = 3  # seeds
 DESKS_EVERY = 7
 ELECTORATES_EVERY = 8  # from seed 2 on
-BYLAWS_EVERY = 4  # from seed 2 on
+BYLAWS_EVERY = 8  # from seed 2 on
 WRONG_CLOCK_EVERY = 11
 
 

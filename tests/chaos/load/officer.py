@@ -46,7 +46,10 @@ _CANDIDATES = {"text": "Who?", "choices": list(CHAIR.choices)}
 BYLAWS = (
     Question.from_json({"id": "board", "method": "cumulative", "seats": 2, **_CANDIDATES}),
     Question.from_json({"id": "audit", "method": "yes-no-abstain", "max_yes": 1, **_CANDIDATES}),
+    Question.from_json({"id": "clerk", "method": "plurality", "write_ins": True, **_CANDIDATES}),
 )
+SPELLINGS = ("zoe", "Z. Park", "Mickey")
+"""What voters write in, by their choice. The first two mean one person, and the last nobody."""
 VOTERS = 15
 OPEN_S = (3.0, 8.0)
 ANNULLED = 0.2  # how often an election is taken back
@@ -107,7 +110,7 @@ class Holding:
             vote: Vote = [[choice], [[choice]], [choice]]
             if self._has_bylaws:
                 twos = [2 if other == choice else 0 for other in range(3)]
-                vote = [*vote, twos, twos]  # both votes, and the only yes
+                vote = [*vote, twos, twos, [SPELLINGS[choice]]]  # both votes, and the only yes
             cast = await answer_to(
                 partial(client.cast_vote, name, vote, by=token, request_id=request_id)
             )
@@ -131,7 +134,7 @@ class Holding:
         decision = decision if len(chosen) >= QUORUM else "no-quorum"
         expected = [[0 if at == withdrawn else n for at, n in enumerate(counts)], counts, decision]
         if self._has_bylaws:
-            expected += [[2 * count for count in counts], counts]
+            expected += [[2 * count for count in counts], counts, [0, 0, 0]]
         result = json.loads(results.result or b'{"questions": [{}, {}, {}]}')
         chair, _, fee, *further = result["questions"]
         told = [chair.get("counts"), fee.get("counts"), fee.get("decision")]
@@ -139,6 +142,25 @@ class Holding:
         if told != expected:
             self._recorder.unexpected.append(f"{name}: {told} where voters were told {expected}")
         await self._decide(client, name, results, is_tied=decision == "tied")
+        if self._has_bylaws and chosen:
+            await self._review(client, name, results, counts)
+
+    async def _review(
+        self, client: AsyncClient, name: str, before: Results, counts: list[int]
+    ) -> None:
+        """Review the write-ins. Two spellings count for Zoe Park, and the signed result stays."""
+        written = [spelling for index, spelling in enumerate(SPELLINGS[:2]) if counts[index]]
+        accepted = {"clerk": dict.fromkeys(written, "Zoe Park")}
+        outcome = await self._act(partial(client.review_write_ins, name, accepted))
+        after = await answer_to(partial(client.wait_results, name))
+        if outcome is None or after is None:
+            return
+        expected = [0, 0, 0, sum(counts[:2])] if written else [0, 0, 0]
+        recounted = json.loads(after.write_ins.get("clerk", b"{}")).get("counts")
+        if (outcome, recounted, after.result) != (ActionOutcome.DONE, expected, before.result):
+            self._recorder.unexpected.append(
+                f"the review in {name} was told {outcome}, and gave {recounted} for {expected}"
+            )
 
     async def _decide(
         self, client: AsyncClient, name: str, before: Results, *, is_tied: bool
