@@ -1,7 +1,8 @@
 """The oracle for the questions that bylaws demand. Like the model, it knows nothing of the product.
 
 Each fills two seats. An *answer* has a number for each candidate: their votes, or their grade.
-The *totals* count each candidate's votes or yes votes under their name.
+With write-ins, it has the chosen candidates and then the written spellings.
+The *totals* count each candidate's votes or yes votes under their name, and void ones under None.
 """
 
 from collections import Counter
@@ -10,6 +11,8 @@ from typing import NamedTuple
 
 SEATS = 2
 NO, ABSTAIN, YES = range(3)
+MEANINGS = {"Yewe": "Yew", "y e w": "Yew", "Ywe T.": "Yew", "oakk": "Oak", "<i>Müs": None}
+"""What voters write in, and the name that the officer accepts each for."""
 
 
 def _winners(standing):
@@ -33,6 +36,7 @@ class Cumulative(NamedTuple):
     method = "cumulative"
     has_decision = False
     takes_totals = True
+    has_write_ins = False
 
     def __str__(self):
         return f"cumulative with {self.votes} votes"
@@ -60,7 +64,7 @@ class Cumulative(NamedTuple):
         given = zip(candidates, answer, strict=True)
         return Counter({name: votes * weight for name, votes in given if votes})
 
-    def typed(self, answer):
+    def typed(self, _candidates, answer):
         """Return what a teller types for a paper."""
         return " ".join(str(votes or "-") for votes in answer)
 
@@ -88,6 +92,7 @@ class YesLimit(NamedTuple):
     method = "yes-no-abstain"
     has_decision = True
     takes_totals = False
+    has_write_ins = False
 
     def __str__(self):
         return f"at most {self.max_yes} yes"
@@ -112,7 +117,7 @@ class YesLimit(NamedTuple):
                 totals[name if grade == YES else (name, "no")] = weight
         return totals
 
-    def typed(self, answer):
+    def typed(self, _candidates, answer):
         return " ".join("nay"[grade] for grade in answer)
 
     def in_words(self, candidates, answer):
@@ -135,6 +140,67 @@ class YesLimit(NamedTuple):
             totals[name] + weight > totals[name, "no"] and totals[name] + weight >= last
             for name in candidates
             if name not in winners
+        )
+
+
+class WriteIns(NamedTuple):
+    """A voter chooses up to two, and may write either of them in."""
+
+    is_reviewed: bool = False
+
+    method = "plurality"
+    has_decision = False
+    takes_totals = False
+    has_write_ins = True
+
+    def __str__(self):
+        return "with write-ins"
+
+    @property
+    def settings(self):
+        return {"write_ins": True}
+
+    def answers(self, candidates):
+        names = [*candidates, *sorted(MEANINGS)]
+        return [*combinations(names, 1), *combinations(names, SEATS)]
+
+    @property
+    def excess(self):
+        return "Oak", "Elm", "Yewe"
+
+    def split(self, answer):
+        """Return an answer's chosen candidates and its spellings."""
+        spellings = [name for name in answer if name in MEANINGS]
+        return [name for name in answer if name not in spellings], spellings
+
+    def totals(self, _candidates, answer, weight):
+        """Until the review, the votes of an answer with spellings are also under "unreviewed"."""
+        chosen, spellings = self.split(answer)
+        if not self.is_reviewed:
+            return Counter(dict.fromkeys(chosen + ["unreviewed"] * bool(spellings), weight))
+        meant = {*chosen, *map(MEANINGS.get, spellings)} - {None}
+        return Counter(dict.fromkeys(meant or [None], weight))
+
+    def typed(self, candidates, answer):
+        chosen, spellings = self.split(answer)
+        numbers = [str(candidates.index(name) + 1) for name in chosen]
+        return " + ".join([" ".join(numbers) or "-", *spellings])
+
+    def in_words(self, candidates, answer):
+        """Return only whom an answer counts for."""
+        totals = self.totals(candidates, answer, 1)
+        return " and ".join(sorted(name for name in candidates if totals[name])) or "Write-in"
+
+    def outcomes(self, candidates, totals):
+        return _winners({name: totals[name] for name in candidates if totals[name]})
+
+    def could_change(self, candidates, totals, weight):
+        """The missing votes may go to any candidate, or to somebody who is not listed."""
+        counted = self.outcomes(candidates, totals)
+        everybody = [*candidates, "Unlisted"]
+        return any(
+            self.outcomes(everybody, totals + Counter({name: weight})) != counted
+            for name in everybody
         )
 
 

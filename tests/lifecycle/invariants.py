@@ -25,6 +25,7 @@ from quorate_common import age
 from quorate_operations.backups.keys import load_identity
 from quorate_proto.signing.encoding import to_base64
 from quorate_record.formats.definition import format_fingerprint
+from support import second_reader
 
 _PUBLIC_PATHS = ("/", "/result", "/result.json", "/certificate", "/small-print")
 
@@ -49,7 +50,7 @@ class Invariants:
         self._check_listed_proxies()
         for election in world.club.elections:
             if election.has_result:
-                self._check_result(election)
+                self.check_result(election)
             if election.is_sealed and not election.is_deleted:
                 self._check_record(election)
         self._check_past_minutes()
@@ -196,18 +197,21 @@ class Invariants:
                 f"the proxies, and those that count, are {listed} and not {expected}"
             )
 
-    def _check_result(self, election):
+    def check_result(self, election):
         """Check that a result is the model's count, and stays as it was first published."""
         world = self._world
-        if self._is_new(election.id, election.is_deleted):
+        if self._is_new(election.id, election.is_deleted, election.is_reviewed):
             check_every_form(world, election)
+        state = election.is_deleted, election.is_reviewed, election.stage
         served = str(world.installation.client.get_results(election.name))
         roll = str([(member.group, member.weight) for member in world.club.members])
-        if not self._is_new(election.id, election.is_deleted, election.stage, served, roll):
+        if not self._is_new(election.id, *state, served, roll):
             return
         current = json.loads(world.read_site(f"/result.json?name={election.name}", election))
         current.pop("about_sealed", None)  # says whether it is final yet
         current.pop("corrections", None)  # a dispute may follow, and older nodes state none
+        signed = election.announced.setdefault("signed", current["result"])
+        assert current["result"] == signed, f"the signed result of {election} has changed"
         first = election.announced.setdefault("json", current)
         assert current == first, (
             f"the published result of {election} has changed from {first} to {current}"
@@ -220,11 +224,14 @@ class Invariants:
         record = world.read_site(f"/sealed/record?e={to_base64(election_hash)}", election)
         if not self._is_new(record, election.stage):
             return
-        file = world.kept_file(election, f"{election.stage}.qrecord")
+        file = world.kept_file(election, f"{election.progress}.qrecord")
         file.write_bytes(record)
         fingerprint = format_fingerprint(election_hash)
         report = world.installation.run_json("audit", file, f"--fingerprint={fingerprint}")
         assert report["good"], f"the record of {election} fails the audit: {report['findings']}"
+        assert not second_reader.wrong(record), (
+            f"the second reader refuses the record of {election}"
+        )
         if election.has_electorate:
             rest = record.replace(election.id.encode(), b"")  # a repeat's name has the first one's
             for other in world.club.elections:

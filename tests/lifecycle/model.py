@@ -19,6 +19,8 @@ from typing import NamedTuple
 
 MOTION = ("Yes", "No", "Abstain")
 CANDIDATES = ("Oak", "Elm", "Fir")
+NEW_NAMES = ("Yew",)
+"""Those whom only a write-in can elect."""
 GROUPS = ("members", "youth")
 MIN_BALLOTS = 3
 """A sealed election withholds the ballots of a weight that fewer ballots than this have."""
@@ -112,6 +114,7 @@ class Election:
         style: how the club writes shares, as one of `notation.STYLES`.
         rule: one of `bylaws.RULES`, or None if a voter makes one choice. With a rule, a ballot's
             choice is one of its answers.
+        is_reviewed: whether the officer has reviewed its write-ins.
     """
 
     id: str
@@ -148,6 +151,7 @@ class Election:
     is_by_hands: bool = False
     style: str = "whole"
     rule: object = None
+    is_reviewed: bool = False
 
     def __repr__(self):
         return self.id
@@ -169,6 +173,36 @@ class Election:
     def answers(self):
         """All that a voter can put on the ballot."""
         return self.rule.answers(self.choices) if self.rule else self.choices
+
+    @property
+    def progress(self):
+        """Names what its record has: the stage, and any review."""
+        return f"{self.stage}-reviewed" if self.is_reviewed else self.stage
+
+    @property
+    def counting_rule(self):
+        """Its `rule`, which counts the written names once they are reviewed."""
+        return self.rule._replace(is_reviewed=True) if self.is_reviewed else self.rule
+
+    @property
+    def spellings(self):
+        """The votes for each spelling on the ballots that are opened."""
+        votes = Counter()
+        if self.rule and self.rule.has_write_ins:
+            opened, _ = self._open_ballots()
+            for choice, weight in opened:
+                _, spellings = self.rule.split(choice or ())
+                votes.update(dict.fromkeys(spellings, weight))
+        return votes
+
+    @property
+    def allows_review(self):
+        is_kept = self.stage == "published" and not self.is_deleted
+        return is_kept and not self.is_reviewed and bool(self.spellings)
+
+    @property
+    def awaits_review(self):
+        return self.allows_review and self.outcomes() == {"No decision"}
 
     @property
     def takes_totals(self):
@@ -250,7 +284,8 @@ class Election:
     def count(self):
         """Return the votes for each choice, and the votes that are withheld."""
         votes, withheld = self._tally()
-        return {choice: votes[choice] for choice in self.choices}, withheld
+        new_names = [name for name in NEW_NAMES if votes[name]]
+        return {choice: votes[choice] for choice in (*self.choices, *new_names)}, withheld
 
     @property
     def void(self):
@@ -266,20 +301,29 @@ class Election:
             return [(votes[name], votes[name, "no"]) for name in self.choices]
         return [(votes["Yes"], votes["No"])]
 
-    def _tally(self):
-        """Return the votes by choice, with the void ones under None, and the withheld votes."""
+    def _open_ballots(self):
+        """Return the choice and the votes of each ballot that is opened, and the withheld votes."""
         ballots = [
             (choice, self.counted_weight(weight)) for choice, weight in self.ballots.values()
         ]
         ballots_by_weight = Counter(weight for _, weight in ballots)
         withholds_rare_weights = self.is_sealed and not self.counts_every_ballot
-        votes = Counter()
+        opened = []
         withheld = 0
         for choice, weight in ballots:
             if withholds_rare_weights and ballots_by_weight[weight] < MIN_BALLOTS:
                 withheld += weight
-            elif self.rule and choice:
-                votes += self.rule.totals(self.choices, choice, weight)
+            else:
+                opened.append((choice, weight))
+        return opened, withheld
+
+    def _tally(self):
+        """Return the votes by choice, with the void ones under None, and the withheld votes."""
+        opened, withheld = self._open_ballots()
+        votes = Counter()
+        for choice, weight in opened:
+            if self.rule and choice:
+                votes += self.counting_rule.totals(self.choices, choice, weight)
             elif choice in self.withdrawn:
                 votes[None] += weight
             else:
@@ -295,9 +339,12 @@ class Election:
         unknown = withheld + sum(map(self.counted_weight, self.uncounted.values()))
         if self.rule:
             totals, _ = self._tally()
-            if withheld or (unknown and self.rule.could_change(self.choices, totals, unknown)):
+            unknown += totals["unreviewed"]
+            if withheld and self.rule.method != "plurality":
                 return {"No decision"}
-            return self.rule.outcomes(self.choices, totals)
+            if unknown and self.rule.could_change(list(votes), totals, unknown):
+                return {"No decision"}
+            return self.rule.outcomes(list(votes), totals)
         outcomes = _decide(votes)
         for choice in votes:
             if _decide(votes | {choice: votes[choice] + unknown}) != outcomes:
@@ -524,7 +571,7 @@ class Club:
     def allows_deletion(self, election):
         finished = {"annulled", "final" if election.is_sealed else "published"}
         in_meeting = self.meeting is not None and election.meeting is self.meeting
-        return election.stage in finished and not in_meeting
+        return election.stage in finished and not in_meeting and not election.awaits_review
 
     def pass_time(self, now):
         """End the voting, and the waiting for papers, whose time is over."""

@@ -106,6 +106,8 @@ class Notation(NamedTuple):
         number_heading = self._pick_form("numbers", ("", "No", "Ballot no."))
         voter_heading = "member" if election.is_roll_call else "weight"
         answer_headings = election.choices if layout == "ticks" else [question]
+        if election.rule and election.rule.has_write_ins:
+            answer_headings = [question, "Write-in 1", "Write-in 2"]
         rows = [[number_heading, voter_heading, *answer_headings]]
         for number, paper in enumerate(papers, 1):
             if election.is_roll_call:
@@ -113,7 +115,7 @@ class Notation(NamedTuple):
             else:
                 voter = self.share(paper.weight, is_share=election.weighted)
             if election.rule:
-                answer = _rule_cells(layout, election.rule, paper.choice)
+                answer = _rule_cells(layout, election, paper.choice)
             else:
                 answer = self._answer_cells(layout, election.choices, paper.choice)
             rows.append([str(number), voter, *answer])
@@ -151,13 +153,17 @@ class Notation(NamedTuple):
         return ".csv", text.getvalue().encode(encoding)
 
 
-def _rule_cells(layout, rule, answer):
+def _rule_cells(layout, election, answer):
     """Write one paper's answer under a rule: in one cell, or in a column for each candidate."""
+    rule = election.rule
     if not answer:
         return ["spoilt"]
+    if rule.has_write_ins:
+        chosen, spellings = rule.split(answer)
+        return ["; ".join(chosen) or "-", *spellings]
     if layout == "ticks":
         return [str(votes or "") for votes in answer]
-    return [rule.typed(answer)]
+    return [rule.typed(election.choices, answer)]
 
 
 def _reordered(row, columns):

@@ -9,13 +9,16 @@ import io
 import json
 import re
 from collections import Counter, defaultdict
+from dataclasses import replace
 from difflib import ndiff
 
-from lifecycle.model import CANDIDATES, MOTION
+from lifecycle.bylaws import MEANINGS
+from lifecycle.model import CANDIDATES, MOTION, NEW_NAMES
 from lifecycle.notation import as_weights
 from support.services.mail_server import text_of
 
-_SECOND = rf"(?:(?:,| and)? (?:{'|'.join(CANDIDATES)})\b)"
+_NAMES = *CANDIDATES, *NEW_NAMES
+_SECOND = rf"(?:(?:,| and)? (?:{'|'.join(_NAMES)})\b)"
 _OUTCOME = re.compile(
     r"(Adopted|Rejected|No decision)\b|([A-Z]\w+|nobody) is elected"
     rf"|([A-Z]\w+{_SECOND}) are elected"
@@ -24,6 +27,8 @@ _OUTCOME = re.compile(
 """A sentence or headline that announces an outcome. Exactly one group matches."""
 _REMARK = re.compile(r"\((?:[^()]|\([^()]*\))*\)")
 """A remark in parentheses, which may have another inside."""
+_MOVED = re.compile(r"counted after the review: [^.]*\.")
+"""The sentence with the write-in votes that each name has got, which are not their totals."""
 _PAPERS = re.compile(r"(\d+) ballots? (?:was|were) on paper|Papers entered: (\d+)")
 _WORD = re.compile(r"\w+")
 _HIDDEN = re.compile(r"<(head|style|script)\b.*?</\1>|<[^>]+>|[\u2068\u2069]", re.DOTALL)
@@ -37,13 +42,14 @@ def words_of(page):
 
 def _outcome_of(words):
     """Return an outcome as the model writes it, with two winners in alphabetical order."""
-    winners = sorted(name for name in CANDIDATES if name in words)
+    winners = sorted(name for name in _NAMES if name in words)
     return " and ".join(winners) or words.capitalize()
 
 
 def check_text(election, text, form, *, has_votes=True):
     """Check the outcome that a text announces, and the number beside each choice."""
-    text = as_weights(text, election.style)
+    assert not any(spelling in text for spelling in MEANINGS), f"{form} shows a spelling: {text}"
+    text = _MOVED.sub("", as_weights(text, election.style))
     matches = _OUTCOME.findall(re.sub("[Nn]o winner", "nobody is elected", text))
     announced = {_outcome_of("".join(groups)) for groups in matches}
     votes, _ = election.count()
@@ -70,10 +76,15 @@ def _check_json(election, text, form):
     document = json.loads(text)
     votes, withheld = election.count()
     [question] = document["result"]["questions"]
-    if not election.rule:  # only a question where voters choose has this summary
+    if (
+        not election.rule or election.rule.has_write_ins
+    ):  # only a question where voters choose has this summary
         counts = {row["choice"]: row["count"] for row in document["counts"]}
         assert counts == votes, f"{form} counts {counts} in {election}, and not {votes}"
-    assert question["counts"] == list(votes.values()), f"{form} has another signed count"
+    signed = replace(election, is_reviewed=False)
+    signed_votes, _ = signed.count()
+    assert question["counts"] == list(signed_votes.values()), f"{form} has another signed count"
+    _check_write_ins(election, document.get("write_ins", {}), form)
     assert bool(document.get("undecided")) == ("No decision" in election.outcomes()), (
         f"{form} has `undecided` wrong"
     )
@@ -81,7 +92,7 @@ def _check_json(election, text, form):
         check_text(election, outcome["sentence"], form, has_votes=False)
     assert document["voted"] == election.voted, f"{form} has {document['voted']} ballots"
 
-    void = election.void
+    void = signed.void
     if election.choices == MOTION or (election.rule and election.rule.has_decision):
         void += withheld
     paper = election.paper if election.paper_days else None
@@ -92,6 +103,19 @@ def _check_json(election, text, form):
     )
     if election.has_electorate and not election.meeting:
         check_corrections(election, document.get("corrections", {}), form)
+
+
+def _check_write_ins(election, by_question, form):
+    """Check the write-in votes that a result states, and how many of them a review has voided."""
+    written = election.spellings.total()
+    voided = None
+    if election.is_reviewed:
+        before, _ = replace(election, is_reviewed=False).count()
+        after, _ = election.count()
+        voided = written - sum(after.values()) + sum(before.values())
+    stated = [(question["votes"], question.get("void")) for question in by_question.values()]
+    expected = [(written, voided)] if written else []
+    assert stated == expected, f"{form} has the write-ins {stated} in {election}, not {expected}"
 
 
 def check_corrections(election, corrections, form):
@@ -254,6 +278,8 @@ def check_roll_calls(world, meeting, votes, *, has_names):
 
 def _check_roll_call(vote, minutes, *, has_names):
     listed = _names_by_answer(_section_on(vote, minutes))
+    if vote.rule and vote.rule.has_write_ins:
+        listed = _by_candidates(listed)
     expected = _members_by_answer(vote)
     listed_sizes = {answer: len(names) for answer, names in listed.items()}
     expected_sizes = {answer: len(members) for answer, members in expected.items()}
@@ -276,11 +302,21 @@ def _names_by_answer(section):
     return listed
 
 
+def _by_candidates(listed):
+    """Join the lines of a roll call that count for the same candidates."""
+    joined = defaultdict(list)
+    for answer, names in listed.items():
+        candidates = " and ".join(sorted(name for name in _NAMES if name in answer))
+        joined[candidates or ("Write-in" if "Write-in" in answer else answer)] += names
+    return joined
+
+
 def _listed_as(vote, choice):
     """Return an answer as a roll call's line has it."""
     if not choice or not vote.rule:
         return choice or "Spoilt"
-    return vote.rule.in_words(vote.choices, choice)
+    votes, _ = vote.count()
+    return vote.counting_rule.in_words(list(votes), choice)
 
 
 def _members_by_answer(vote):

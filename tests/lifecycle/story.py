@@ -57,6 +57,7 @@ OUTAGES = {
 BYLAW_EVENTS = {
     "cumulative": r"(\w+): .*, cumulative with(?s:.*) \1 should be .*': [1-9]",
     "yes-limit": r"(\w+): .*, at most \d yes(?s:.*) \1 should be .*': [1-9]",
+    "write-ins": "after the review, it should be",
 }
 """The further kinds of a story in the setting `BYLAWS`."""
 

@@ -4,34 +4,70 @@ import re
 
 import pytest
 
-from lifecycle.machine import has_bylaws, kind_of_story
-from lifecycle.script import BYLAWS, ELECTORATES, OFFLINE_VOTES, OLD_ROLL, Step, found
+from lifecycle.script import BYLAWS, ELECTORATES, OFFLINE_VOTES, Step, found
 from lifecycle.story import play
-from lifecycle.test_seeds import FURTHER
 
 OWNERS = found(seed=10, setting=OFFLINE_VOTES + BYLAWS, mishap="none")
+WRITE_INS = [Step("announce", seed=53, mishap="none"), Step("count", seed=23, mishap="none")]
+"""A secret ballot with paper, whose write-ins await their review."""
 STORIES = {
     "owners with shares vote online and by post": (
         [
             OWNERS,
             Step("announce", seed=20, mishap="none"),
             Step("count", seed=23, mishap="none"),
-            Step("announce", seed=7, mishap="none"),
-            Step("count", seed=21, mishap="none"),
+            *WRITE_INS,
+            Step("confirm", seed=2, mishap="none"),
         ],
-        ["plain.*by weight.*cumulative", "papers in", "secret.*at most 2 yes", "papers in"],
+        ["plain.*by weight.*cumulative", "papers in", "secret.*write-ins", "be Oak and Yew"],
     ),
     "a meeting has a roll call, and takes no show of hands": (
         [
             OWNERS,
             Step("call_meeting", seed=4, mishap="none"),
             Step("put_to_vote", seed=52, mishap="none"),
-            Step("put_to_vote", seed=153, mishap="none"),
-            Step("put_to_vote", seed=154, mishap="none"),
+            Step("put_to_vote", seed=155, mishap="none"),
+            Step("put_to_vote", seed=13, mishap="none"),
             Step("put_to_vote", seed=157, mishap="none"),
             Step("end_meeting", seed=1, mishap="none"),
         ],
         ["a roll call", "by a guest", r"show of hands\n +refused", "cumulative", "secret"],
+    ),
+    "a write-in wins a secret ballot, and a saved record brings its review back": (
+        [
+            OWNERS,
+            *WRITE_INS,
+            Step("confirm", seed=23, mishap="none"),
+            Step("back_up", seed=1, mishap="none"),
+            Step("review_write_ins", seed=3, mishap="none"),
+            Step("restore", seed=1, mishap="none"),
+            Step("confirm", seed=2, mishap="none"),
+        ],
+        ["No decision", r"confirm.*\n.*\n +refused", "should be Oak and Yew", r"records of \[vote"],
+    ),
+    "write-ins are reviewed while a node is down": (
+        [
+            found(seed=10, setting=OFFLINE_VOTES + BYLAWS, nodes=3, mishap="none"),
+            *WRITE_INS,
+            Step("confirm", seed=5, mishap="none"),
+        ],
+        ["is dead", "No decision", "is frozen", "should be Oak and Yew"],
+    ),
+    "a meeting writes names in, by roll call and in secret": (
+        [
+            OWNERS,
+            Step("call_meeting", seed=4, mishap="none"),
+            Step("put_to_vote", seed=54, mishap="none"),
+            Step("put_to_vote", seed=212, mishap="none"),
+            Step("put_to_vote", seed=153, mishap="killed"),
+            Step("end_meeting", seed=1, mishap="none"),
+        ],
+        [
+            "a roll call, with write-ins",
+            "after the review",
+            "secret.*write-ins",
+            "after the review",
+        ],
     ),
     "holders follow instructions": (
         [
@@ -41,7 +77,7 @@ STORIES = {
             Step("follow_instructions", seed=1, mishap="none"),
             Step("end_meeting", seed=1, mishap="none"),
         ],
-        [r"names .*\(\d, \d, \d\)", r"with instructions: \[[1-9]"],
+        [r"names .*\(", r"with instructions: \[[1-9]"],
     ),
 }
 """The steps, and patterns for the events that they are kept for, in order."""
@@ -60,9 +96,3 @@ def test_story_with_bylaws_keeps_the_invariants(name):
     assert not story.failure, story.failure.report()
     lines = "\n".join(story.lines)
     assert re.search("(?s:.*)".join(events), lines), lines
-
-
-@pytest.mark.parametrize("seeds", [FURTHER, range(2**30, 2**30 + 20)], ids=["further", "soak"])
-def test_seeds_have_bylaws_in_every_setting(seeds):
-    settings = {kind_of_story(seed) for seed in seeds if has_bylaws(seed)}
-    assert settings == {OLD_ROLL, ELECTORATES, OFFLINE_VOTES}

@@ -7,11 +7,11 @@ from pathlib import Path
 
 import pytest
 
-from lifecycle import test_absence, test_restores, test_sign_in, test_wrong_clock
-from lifecycle.machine import ABSENCE, explore, kind_of_story
+from lifecycle import test_absence, test_bylaws, test_restores, test_sign_in, test_wrong_clock
+from lifecycle.machine import ABSENCE, explore, has_bylaws, kind_of_story
 from lifecycle.script import ELECTORATES, OFFLINE_VOTES, OLD_ROLL, Step, found, parse_steps
 from lifecycle.steps import SCRIPTED
-from lifecycle.story import BYLAW_EVENTS, KINDS, OUTAGES, Failure
+from lifecycle.story import KINDS, OUTAGES, Failure
 
 GATE = {
     11: "missed-deadline",
@@ -25,7 +25,7 @@ GATE = {
 }
 """The gate's seeds, and the kinds that each must really take."""
 FURTHER = [seed for seed in range(1, 16) if seed not in GATE]
-FURTHER_KINDS = dict.fromkeys((2, 7), " ".join(BYLAW_EVENTS))
+FURTHER_KINDS = {2: "cumulative write-ins", 7: "yes-limit write-ins"}
 GATE_ON_THREE_NODES = {391: f"secret-count {' '.join(OUTAGES)}"}
 FURTHER_ON_THREE_NODES = [339, 456]
 
@@ -86,7 +86,7 @@ def test_the_gate_takes_every_kind_of_step_and_mishap():
     scripted = {step.__name__ for step in SCRIPTED}
     assert set(" ".join(GATE.values()).split()) == KINDS - scripted
     written_steps = [*test_sign_in.STEPS, *test_absence.STEPS]
-    for steps, _ in test_restores.STORIES.values():
+    for steps, _ in (test_restores.STORIES | test_bylaws.STORIES).values():
         written_steps += steps
     for steps in test_wrong_clock.STORIES.values():
         written_steps += steps
@@ -100,6 +100,12 @@ def test_most_seeds_use_the_desks_defaults(seeds):
     kinds = [kind_of_story(seed) for seed in seeds]
     assert 0 < kinds.count(OLD_ROLL) < len(kinds) / 3
     assert {ELECTORATES, OFFLINE_VOTES} <= set(kinds)
+
+
+@pytest.mark.parametrize("seeds", [FURTHER, range(2**30, 2**30 + 20)], ids=["further", "soak"])
+def test_seeds_have_bylaws_in_every_setting(seeds):
+    settings = {kind_of_story(seed) for seed in seeds if has_bylaws(seed)}
+    assert settings == {OLD_ROLL, ELECTORATES, OFFLINE_VOTES}
 
 
 @pytest.mark.long

@@ -8,8 +8,11 @@ import re
 import secrets
 from base64 import b32encode
 from functools import partial
+from itertools import chain
 from urllib.parse import unquote_plus
 
+from lifecycle.bylaws import WriteIns
+from lifecycle.model import CANDIDATES
 from quorate_client import VoterKey
 from quorate_proto.signing.codes import derive_card_code
 from quorate_proto.signing.encoding import to_base64
@@ -24,8 +27,17 @@ from support.pages.scriptless_voter import CAST, CHECK
 _COUNTED = re.compile("Your ballot is counted(?! without)")
 
 
+def _numbered(answer):
+    """Return the indexes of the candidates in an answer with write-ins, and its spellings."""
+    chosen, spellings = WriteIns().split(answer)
+    return list(map(CANDIDATES.index, chosen)), spellings
+
+
 def answer_fields(name, answer):
-    """Return a form's fields for the index of a choice, or for a number for each candidate."""
+    """Return a form's fields for the index of a choice, or for an answer under a rule."""
+    if isinstance(answer, tuple) and isinstance(answer[0], str):
+        indexes, spellings = _numbered(answer)
+        return {name: list(map(str, indexes)), f"{name}.w": spellings}
     if isinstance(answer, tuple):
         return {f"{name}.{index}": str(number) for index, number in enumerate(answer)}
     return {name: str(answer)}
@@ -143,7 +155,7 @@ class Voter:
         self._log_in()
         if election.rule:
             fields = answer_fields("q0", choice)
-            answer = list(choice)
+            answer = list(chain(*_numbered(choice)) if election.rule.has_write_ins else choice)
         else:
             answer = [election.choices.index(choice)]
             fields = answer_fields("q0", *answer)

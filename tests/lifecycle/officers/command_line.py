@@ -261,6 +261,14 @@ class CommandLine:
     def publish(self, election):
         self._run("election", "publish", election.name)
 
+    def review_write_ins(self, election, names):
+        """`names` has the name for each spelling, or None if it is invalid."""
+        listed = self.world.installation.run_json("election", "write-ins", election.name)
+        question_id = listed["write_ins"][0]["question"]
+        file = self.world.scratch / "decisions.json"
+        file.write_text(json.dumps({question_id: names}))
+        self._run("election", "write-ins", election.name, f"--decisions={file}", "--yes")
+
     def confirm(self, election):
         self._run("election", "confirm", election.name, "--yes")
 
@@ -392,7 +400,8 @@ class CommandLine:
         if vote.choices != MOTION:
             options += [f"--candidate={candidate}" for candidate in vote.choices]
         for name, value in rule_settings(vote).items():
-            options.append(f"--{name.replace('_', '-')}={value}")
+            option = f"--{name.replace('_', '-')}"
+            options.append(option if value is True else f"{option}={value}")
         options += _flag("--secret", vote.is_sealed)
         options += _flag("--count-every-ballot", vote.counts_every_ballot)
         if vote.weighted != vote.meeting.weighted:

@@ -11,6 +11,7 @@ from lifecycle.bylaws import SEATS
 from lifecycle.installation import RefusedError, wait_until
 from lifecycle.model import LATECOMERS, MAX_PROXIES, MOTION
 from lifecycle.officers.command_line import QUESTION, TELLERS, CommandLine, rule_settings, totals_of
+from lifecycle.results import words_of
 from support.pages.scriptless_officer import DeskPage
 
 _REFUSALS = ("That was not done", "The import was interrupted", 'class="notice answer bad"')
@@ -41,7 +42,7 @@ def _question(election, text):
         fields["q0.choices"] = "\n".join(election.choices)
     for name, value in rule_settings(election).items():
         if (name, value) != ("max_yes", SEATS):  # the form proposes that
-            fields[f"q0.{name}"] = str(value)
+            fields[f"q0.{name}"] = "yes" if value is True else str(value)
     return fields
 
 
@@ -316,6 +317,20 @@ class Desk(CommandLine):
     def publish(self, election):
         self._manage(election, "publish")
 
+    def review_write_ins(self, election, names):
+        self._open("/election/write-ins", name=election.name)
+        given = {}
+        for field, label in re.findall(r'<label for="(w0\.\d+)">(.*?)<span', self._html, re.DOTALL):
+            name = names[words_of(label)]
+            if name is None:
+                given[field] = "invalid"
+            elif name in election.choices:
+                given[field] = f"choice-{election.choices.index(name)}"
+            else:
+                given |= {field: "new", f"{field}.name": name}
+        self._send("/election/write-ins", given, button={"do": "preview"}, submit=_PREVIEW)
+        self._send("/election/write-ins", button={"do": "sign"})
+
     def confirm(self, election):
         self._manage(election, "confirm")
 
@@ -399,7 +414,7 @@ class Desk(CommandLine):
         if paper.choice is None:
             key = "/"
         elif election.rule:
-            key = election.rule.typed(paper.choice)
+            key = election.rule.typed(election.choices, paper.choice)
         else:
             key = str(election.choices.index(paper.choice) + 1)
         answer = {"answer0": key}

@@ -8,7 +8,7 @@ from lifecycle.officers.desk import Desk
 _DONE_ONCE = {
     *("import_list", "add", "edit", "remove", "erase", "mail"),
     *("close", "extend", "open_ballots", "publish", "confirm", "annul", "delete", "resume"),
-    *("admit", "dispute"),
+    *("admit", "dispute", "review_write_ins"),
     *("check_in", "give_proxy", "revoke_proxy", "open_vote", "close_vote", "end_meeting"),
     *("mark", "count_papers", "finish_paper", "enter_hands"),
 }

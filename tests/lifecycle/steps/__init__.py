@@ -16,6 +16,7 @@ from lifecycle.steps import (
     races,
     recovery,
     sign_in,
+    write_ins,
 )
 
 FREQUENCIES = {
@@ -60,6 +61,7 @@ SCRIPTED = (
     recovery.back_up_off_site,
     recovery.restore_with_more_time,
     recovery.make_up,
+    write_ins.review_write_ins,
 )
 """No seed draws these: the model knows their outcome only after certain other steps."""
 STEPS = {step.__name__: step for step in (members.found, *FREQUENCIES, *SCRIPTED, recovery.wind_up)}

@@ -1,11 +1,12 @@
 """Elections from their announcement to their deletion, and the time between."""
 
 from collections import Counter
+from contextlib import suppress
 from datetime import timedelta
 
-from lifecycle.bylaws import RULES
+from lifecycle.bylaws import RULES, WriteIns
 from lifecycle.choices import NothingToDoError
-from lifecycle.installation import wait_until
+from lifecycle.installation import RefusedError, wait_until
 from lifecycle.model import (
     CANDIDATES,
     GROUPS,
@@ -20,6 +21,7 @@ from lifecycle.officers.command_line import CommandLine
 from lifecycle.results import check_mail
 from lifecycle.steps.mail import invite
 from lifecycle.steps.paper import count_papers, mark_some
+from lifecycle.steps.write_ins import perhaps_review
 
 MAX_OPEN = 3
 """No further election is announced while so many are open."""
@@ -48,6 +50,8 @@ def draft(world, choose, kind, **terms):
     if world.club.has_bylaws and choose.chance("bylaws", 0.9):
         choices = CANDIDATES
         terms["rule"] = choose.pick("rule", RULES)
+        if choose.chance("write-ins", 0.4):
+            terms["rule"] = WriteIns()
     meeting = terms.get("meeting")
     if world.club.has_electorates:
         terms["has_electorate"] = True
@@ -244,9 +248,15 @@ def count(world, choose):
     """Bring an election to its result, and perhaps mail that."""
     election = choose.pick("which", uncounted(world))
     bring_to_result(world, choose, election)
-    if not election.meeting and choose.chance("mail the result", 0.4):
-        world.officer.mail(election, "results")
-        check_mail(world, election, world.post.deliver())
+    if election.meeting or not choose.chance("mail the result", 0.4):
+        return
+    if election.awaits_review:
+        with suppress(RefusedError):
+            world.officer.mail(election, "results")
+        assert not world.post.deliver(), f"the result of {election} is mailed before its review"
+        return
+    world.officer.mail(election, "results")
+    check_mail(world, election, world.post.deliver())
 
 
 def bring_to_result(world, choose, election):
@@ -263,6 +273,7 @@ def bring_to_result(world, choose, election):
         _open_and_publish(world, election)
     outcomes = " or ".join(sorted(election.outcomes()))
     world.log(f"{election} should be {outcomes}, by {election.count()}")
+    perhaps_review(world, choose, election)
 
 
 def _open_and_publish(world, election):
@@ -272,7 +283,7 @@ def _open_and_publish(world, election):
         world.officer.open_ballots(election)
     else:
         votes, _ = election.count()
-        has_ballots_to_open = any(votes.values()) or election.void
+        has_ballots_to_open = any(votes.values()) or election.void or election.spellings
         if has_ballots_to_open:
             world.officer.carry_to_trustees(election)
         wait_until(lambda: world.sealed_stage(election) == "COUNTED", f"{election} is counted")
@@ -288,11 +299,13 @@ def _perhaps_miss_deadline(world, choose, election):
 
 
 def confirm(world, choose):
-    """Try to make a sealed election's result final. It must be published."""
+    """Try to make a sealed election's result final. It must be published, and await no review."""
     sealed = [election for election in _elections_at(world, *_ENDED) if election.is_sealed]
     election = choose.pick("which", sealed)
     world.log(f"{election}")
-    if world.attempt(world.officer.confirm, election, allowed=election.stage == "published"):
+    perhaps_review(world, choose, election)
+    allowed = election.stage == "published" and not election.awaits_review
+    if world.attempt(world.officer.confirm, election, allowed=allowed):
         election.stage = "final"
 
 

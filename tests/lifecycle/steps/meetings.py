@@ -8,6 +8,7 @@ from lifecycle.model import GUESTS, Meeting, Person
 from lifecycle.results import check_minutes
 from lifecycle.steps.elections import bring_to_result, choose_groups, describe, draft, turn_out
 from lifecycle.steps.mail import invite
+from lifecycle.steps.write_ins import review
 
 _WAYS = "phones", "roll call", "hands", "hands instead"
 """How a vote that is not secret is taken."""
@@ -263,6 +264,7 @@ def _repeat(world, choose, vote):
         paper_days=1 if vote.meeting.takes_paper else 0,
         is_by_hands=False,
         is_restored=False,
+        is_reviewed=False,
     )
     _hold(world, choose, repeated)
 
@@ -271,6 +273,9 @@ def end_meeting(world, choose):
     """End the meeting, which makes its secret votes final, and check the minutes."""
     meeting, _ = _current_meeting(world)
     _finish_vote(world, choose)
+    for vote in world.club.elections:
+        if vote.meeting is meeting and vote.awaits_review:
+            review(world, vote)
     world.officer.end_meeting(meeting)
     world.club.meeting = None
     world.club.past_meetings.append(meeting)

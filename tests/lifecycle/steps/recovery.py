@@ -92,17 +92,18 @@ def _resume_sealed_elections(world, lost_elections):
     if not held:
         return
     advanced = [
-        election for election in held if lost_elections[election.id].stage != election.stage
+        election for election in held if lost_elections[election.id].progress != election.progress
     ]
     world.log(f"resume {held}, with the saved records of {advanced}")
     records = [
-        world.kept_file(election, f"{lost_elections[election.id].stage}.qrecord")
+        world.kept_file(election, f"{lost_elections[election.id].progress}.qrecord")
         for election in advanced
     ]
     world.officer.resume(records)
     for election in advanced:
         election.stage = lost_elections[election.id].stage
         election.announced = lost_elections[election.id].announced
+        election.is_reviewed = lost_elections[election.id].is_reviewed
 
 
 def _open_until(world):
