@@ -3,8 +3,8 @@
     PYTHONPATH=tests python -P benchmarks/beside.py [--rounds 3] 18a21604 counting.py [ARGUMENTS]
 
 The commit and this checkout take turns, and both use today's libraries. The commit runs its own
-copy of the benchmark, or today's if it has none. Two lines of output are compared if they begin with
-the same words and have as many figures. The figures shown are the medians of the rounds.
+copy of the benchmark, or today's if it has none. Two lines of output are compared if they begin
+with the same words and have as many figures. The figures shown are the medians of the rounds.
 """
 
 import argparse
