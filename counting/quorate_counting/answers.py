@@ -22,7 +22,9 @@ from typing import Final, cast
 from quorate_counting.questions import YES_GRADE, Question
 from quorate_counting.written_names import check_name, split_answer
 
-Answer = tuple[int, ...] | tuple[tuple[int, ...], ...] | tuple[int | str, ...]
+ListedAnswer = tuple[int, ...] | tuple[tuple[int, ...], ...]
+"""An answer without written names."""
+Answer = ListedAnswer | tuple[int | str, ...]
 
 Profile = Mapping[bytes, int]
 """The input of a count: the total weight of the voters who gave each packed answer."""
@@ -78,15 +80,25 @@ def pack(question: Question, answer: Sequence[int | str] | Sequence[Sequence[int
     return bytes(numbers)
 
 
-def unpack(question: Question, packed: bytes) -> Answer:
-    """Return the answer that `pack` encoded as these bytes."""
+def unpack_with_names(question: Question, packed: bytes) -> Answer:
+    """Return the answer that `pack` encoded as these bytes, with any written names."""
+    listed, names = split_packed(question, packed)
+    if not names:
+        return unpack(question, packed)
+    entries: tuple[int | str, ...] = (*unpack_numbers(question, listed), *names)
+    return entries
+
+
+def unpack(question: Question, packed: bytes) -> ListedAnswer:
+    """Return the answer that `pack` encoded. Raises ValueError if it has a written name."""
     if question.kind == "scoring":
         return tuple(byte - 1 for byte in packed)
-    if question.kind == "choosing":
-        listed, names = split_packed(question, packed)
-        entries: tuple[int | str, ...] = (*unpack_numbers(question, listed), *names)
-        return entries
+    _, names = split_packed(question, packed)
+    if names:
+        raise ValueError("the answer has a written name; use unpack_with_names")
     numbers = unpack_numbers(question, packed)
+    if question.kind == "choosing":
+        return tuple(numbers)
     ranks: list[tuple[int, ...]] = []
     marker = _equal_rank_marker(question)
     joins_last_rank = False

@@ -190,8 +190,8 @@ def _answers(
     last_layer = len(definition.trustees)  # its lists have the fully opened ballots
     for weight in record.weights():
         for opened in record.lists[last_layer, weight]:
-            vote = ballots.read(definition, opened)
-            answer = vote.answers[index] if isinstance(vote, ballots.Vote) else SPOILT
+            vote = ballots.read_vote(definition, opened)
+            answer = vote.answers[index] if isinstance(vote, ballots.OpenedVote) else SPOILT
             if not isinstance(answer, int):  # invalid ballots and spoilt answers are not counted
                 yield answer, weight if is_weighted(definition.questions[index]) else 1
 

@@ -171,7 +171,10 @@ def test_the_sign_in_page_names_the_election_but_no_title_for_members(campus):
     eventually(lambda: "The arts vote" in page("arts"), "it has the public title")
     assert ">budget<" in page("budget")
     assert ">Go to" not in page("Go to evil.example")
-    assert page("budget").replace("budget", "unknown") == page("unknown")
+    # The style sheet has that word too.
+    assert page("budget").replace("budget", "unknown") == page("unknown").replace(
+        "budget", "unknown"
+    )
 
 
 def test_the_front_page_tells_those_without_a_ballot_why(campus):

@@ -409,7 +409,7 @@ def _format_lines(ballot_set: BallotSet) -> Iterator[str]:
     for packed, votes in sorted(ballot_set.profile.items()):
         ranks = list[str]()
         for rank in unpack(ballot_set.question, packed):
-            choices = rank if isinstance(rank, tuple) else (int(rank),)
+            choices = rank if isinstance(rank, tuple) else (rank,)
             ranks.append("=".join(str(standing_numbers[choice]) for choice in choices))
         yield " ".join([str(votes), *ranks, "0"])
     yield "0"

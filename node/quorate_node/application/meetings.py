@@ -23,7 +23,7 @@ from typing import NamedTuple, TypeVar
 import grpc
 
 from quorate_common.data_format import DataFormat
-from quorate_counting.answers import SPOILT, SPOILT_PACKED, unpack
+from quorate_counting.answers import SPOILT, SPOILT_PACKED, unpack_with_names
 from quorate_counting.questions import Question
 from quorate_counting.rules import Presence
 from quorate_node.application.erasure import find_erased
@@ -393,7 +393,7 @@ class _RollCall(NamedTuple):
         """Return how the member with this number has voted."""
         packed_answers = AnswerState.FromString(self.answers[roll_call_key(member)]).packed
         vote = [
-            SPOILT if answer == SPOILT_PACKED else unpack(question, answer)
+            SPOILT if answer == SPOILT_PACKED else unpack_with_names(question, answer)
             for question, answer in zip(self.questions, packed_answers, strict=True)
         ]
         return pb.RollCallVote(member=member, vote=to_json(vote), on_paper=member in self.on_paper)

@@ -41,7 +41,7 @@ from typing import NamedTuple, TypeVar
 
 import grpc
 
-from quorate_counting.answers import SPOILT_PACKED, unpack
+from quorate_counting.answers import SPOILT_PACKED, unpack_with_names
 from quorate_counting.decision import awaits_casting_vote
 from quorate_counting.definition import Definition
 from quorate_counting.doubts import Doubts, assess
@@ -908,7 +908,7 @@ async def list_answers(  # noqa: PLR0913, PLR0917 - a question and a page
     question, profile = exported
 
     def to_entry(packed: str, count: int) -> tuple[bytes, int]:
-        answer = unpack(question, packed.encode("latin-1"))
+        answer = unpack_with_names(question, packed.encode("latin-1"))
         return to_json(answer), count
 
     def size_of(entry: tuple[bytes, int]) -> int:

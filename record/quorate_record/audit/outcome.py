@@ -324,7 +324,9 @@ def _outcome_notes(record: Record, outcome: Outcome) -> Iterator[str]:
         entitled = outcome.electorate.voters
         voted = outcome.voted.voters
         yield f"By the signed roll, {entitled:,} were entitled to vote, and {voted:,} voted."
-    reasons = Counter(str(ballots.read(record.definition, ballot)) for ballot in outcome.invalid)
+    reasons = Counter(
+        str(ballots.read_vote(record.definition, ballot)) for ballot in outcome.invalid
+    )
     for reason, times in reasons.items():
         yield f"{times} of the opened ballots are invalid, and not counted: {reason}."
     if outcome.duplicates:

@@ -28,7 +28,7 @@ from functools import lru_cache
 from typing import NamedTuple, Self, cast
 
 from quorate_counting import Answer, Question, check, pack
-from quorate_counting.answers import SPOILT, SPOILT_PACKED
+from quorate_counting.answers import SPOILT, SPOILT_PACKED, ListedAnswer
 from quorate_proto.signing import merkle
 from quorate_proto.signing.ed25519 import SIGNATURE_BYTES, is_signed
 from quorate_proto.signing.encoding import (
@@ -59,7 +59,7 @@ _COMMON_BALLOT = re.compile(
 """The plaintext of an ordinary ballot. Its groups are the tracker and the vote."""
 
 
-class Vote(NamedTuple):
+class OpenedVote(NamedTuple):
     """A valid decrypted ballot, with one answer for each question. An int is `SPOILT`."""
 
     tracker: str
@@ -73,6 +73,13 @@ class Vote(NamedTuple):
         ]
 
 
+class Vote(OpenedVote):
+    """A valid decrypted ballot without written names."""
+
+    __slots__ = ()
+    answers: tuple[ListedAnswer | int, ...]
+
+
 def write(tracker: str, answers: Sequence[object], padded: int) -> bytes:
     """Return the padded plaintext. Raises ValueError if it is longer than `padded`."""
     plain = to_json({"tracker": tracker, "vote": answers})
@@ -82,6 +89,17 @@ def write(tracker: str, answers: Sequence[object], padded: int) -> bytes:
 
 
 def read(definition: Definition, plain: bytes) -> Vote | str:
+    """Like `read_vote`, for callers that expect numbers. Raises ValueError for a written name."""
+    vote = read_vote(definition, plain)
+    if isinstance(vote, str):
+        return vote
+    for answer in vote.answers:
+        if isinstance(answer, tuple) and any(isinstance(entry, str) for entry in answer):
+            raise ValueError("the ballot has a written name; use read_vote")
+    return Vote(vote.tracker, vote.answers)
+
+
+def read_vote(definition: Definition, plain: bytes) -> OpenedVote | str:
     """Return the vote in a plaintext, or why it is invalid."""
     try:
         payload = _parse_common_case(plain) or from_json(plain.rstrip(b" "))
@@ -105,7 +123,7 @@ def read(definition: Definition, plain: bytes) -> Vote | str:
             continue  # rule 3
         if problem := check(question, answer):
             return f"question {question.id}: {problem}"
-    return Vote(tracker, tuple(_freeze_answer(answer) for answer in answers))
+    return OpenedVote(tracker, tuple(_freeze_answer(answer) for answer in answers))
 
 
 def _parse_common_case(plain: bytes) -> object:

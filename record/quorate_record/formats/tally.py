@@ -333,7 +333,7 @@ def read_lists(
     invalid: list[bytes] = []
     for weight in sorted(lists):
         for entry in lists[weight]:
-            vote = ballots.read(definition, entry)
+            vote = ballots.read_vote(definition, entry)
             if isinstance(vote, str):
                 invalid.append(entry)
                 continue

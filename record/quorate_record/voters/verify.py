@@ -297,7 +297,7 @@ def verify(ballot: BallotFile, number: int, record: Record, report: Report) -> V
     last_list = record.lists.get((len(definition.trustees), ballot.weight), ())
     vote_lines: tuple[str, ...] = ()
     if plaintext in last_list:
-        vote = ballots.read(definition, plaintext)
+        vote = ballots.read_vote(definition, plaintext)
         if isinstance(vote, str):
             vote_lines = (f"invalid, and not counted: {vote}",)
         else:
@@ -331,7 +331,7 @@ def check_abstention(record: Record, number: int) -> BallotCheck:
     return BallotCheck(what, CheckState.MISSING if has_voted(record, number) else CheckState.FOUND)
 
 
-def _describe_vote(vote: ballots.Vote, record: Record) -> tuple[str, ...]:
+def _describe_vote(vote: ballots.OpenedVote, record: Record) -> tuple[str, ...]:
     """Return the answers in the names on the ballot, a line for each question."""
     lines: list[str] = []
     for question, answer in zip(record.definition.questions, vote.answers, strict=True):

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate_counting.answers import SPOILT_PACKED, check, pack, unpack
+from quorate_counting.answers import SPOILT_PACKED, check, pack, unpack, unpack_with_names
 from quorate_counting.counter import count
 from quorate_counting.decision import Context, runoff_question
 from quorate_counting.definition import Definition, DefinitionError
@@ -69,7 +69,15 @@ def test_written_name_is_valid_by_the_format(answer, problem):
 
     assert check(question, answer) == problem
     if not problem:
-        assert unpack(question, pack(question, answer)) == tuple(answer)
+        assert unpack_with_names(question, pack(question, answer)) == tuple(answer)
+
+
+def test_unpack_returns_numbers_only_as_in_every_release():
+    question = chair()
+
+    assert unpack(question, pack(question, [0])) == (0,)
+    with pytest.raises(ValueError, match="use unpack_with_names"):
+        unpack(question, pack(question, ["Zoe"]))
 
 
 def test_question_without_write_ins_takes_no_name():

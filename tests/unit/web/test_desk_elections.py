@@ -112,7 +112,7 @@ def test_one_remembered_switch_shows_all_options_and_changes_no_value(desk, clus
     everything = desk.post("/draft/write?options=all", data=typed)
     assert "<div hidden>" not in everything.text
     assert shown(everything.text).items() >= typed.items()
-    assert len(methods_on(desk.get("/draft/new"))) == 14
+    assert len(methods_on(desk.get("/draft/new"))) == 15
     fewer = desk.post("/draft/write?options=usual", data=shown(everything.text))
     assert shown(fewer.text) == typed
     assert len(methods_on(fewer)) == 5

@@ -1,5 +1,7 @@
 """A ballot's plaintext and its row on the board have one valid encoding."""
 
+from dataclasses import replace
+
 import pytest
 
 from quorate_record.formats import ballots
@@ -25,6 +27,16 @@ ROW = BoardRow(number=1, key=bytes(32), ballot=b"ballot", signature=bytes(64), w
 )
 def test_invalid_plaintext_gives_its_reason(plaintext: bytes, problem: str) -> None:
     assert ballots.read(DEFINITION_READ, plaintext).startswith(problem)
+
+
+def test_only_read_vote_returns_a_written_name() -> None:
+    [question] = DEFINITION_READ.questions
+    definition = replace(DEFINITION_READ, questions=(replace(question, write_ins=True),))
+    plaintext = b'{"tracker":"%b","vote":[["Zoe"]]}' % TRACKER
+
+    assert ballots.read_vote(definition, plaintext).answers == (("Zoe",),)
+    with pytest.raises(ValueError, match="use read_vote"):
+        ballots.read(definition, plaintext)
 
 
 def test_vote_that_is_longer_than_the_padding_is_not_written() -> None:
