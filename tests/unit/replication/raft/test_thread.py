@@ -106,6 +106,7 @@ class Alone:
         await replica.start()
         for number in range(count):
             await replica.propose(registration(f"voter {number:03}"), TIMEOUT_S)
+        await self.await_snapshot(count - snapshot_entries)
         await replica.stop()
         return len(syncs), sum(batches)
 
@@ -122,9 +123,12 @@ class Alone:
             for number in range(count):
                 reported = await replica.propose(registration(f"voter {number:03}"), TIMEOUT_S)
                 assert reported is Outcome.ACCEPTED
-            # A snapshot that is due begins only with the next full step.
-            await until(lambda: self.snapshot_index() > count - snapshot_entries)
+            await self.await_snapshot(count - snapshot_entries)
             return (await replica.digest())[1]
+
+    async def await_snapshot(self, beyond_index: int) -> None:
+        """A snapshot that is due begins only with the next full step."""
+        await until(lambda: self.snapshot_index() > beyond_index)
 
     def snapshot_index(self) -> int:
         header = SnapshotStore(OsDisk(self.data)).header()
