@@ -112,7 +112,7 @@ def read_review(client: Client, name: str) -> Review:
         problem = "write-ins can be reviewed only once the result is published"
         raise Refused(results.outcome.name, Message(problem, code="write-ins-too-early"))
     if election.HasField("delete_time"):
-        problem = "the ballots are deleted, and the written names with them"
+        problem = "the ballots are deleted, so their write-ins cannot be listed or reviewed"
         raise Refused("ELECTION_DELETED", Message(problem, code="write-ins-deleted"))
 
     publication = fetch_publication(client, name, results)
