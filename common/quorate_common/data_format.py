@@ -33,6 +33,8 @@ class DataFormat(enum.IntEnum):
     """Sealed definitions of version 4, and the withheld totals of a deleted election.
 
     Also the officers' replicated store, signed electorates, and elections for members only.
+    Also disputes, the chains of the audit log, and meetings' rules of weighting. No vote opens with
+    the attendance from before a proxy was revoked.
     """
     HANDS_AGAIN = V7 = 7
     """An annulled show of hands can be entered again after the end of its meeting.

@@ -255,7 +255,8 @@ class Servers:
         """Start new servers with the current certificates, then drain the old ones.
 
         Clients reconnect once their calls finish. gRPC could instead ask for the certificates on
-        every handshake, but then a flood of connections would keep Python busy.
+        every handshake, but then a flood of connections would keep Python busy. That callback can
+        also crash the process when a certificate changes.
         """
         is_reload = True
         for index, create_server in enumerate(self._factories):

@@ -15,6 +15,8 @@ Rule 4: after a disk error the files' content is unknown, and the log refuses an
 
 No record vouches for the last sync until another one follows, so damage there looks like a torn
 tail. `mark` writes a record for that purpose. It is called once a second and at close.
+
+Segments are not preallocated. That would need writes in place, and make every tail look torn.
 """
 
 from collections.abc import Generator

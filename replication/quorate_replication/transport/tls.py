@@ -5,6 +5,8 @@ because a member may be reached at any address.
 
 ALPN (RFC 7301) tells the dialer whether the peer knows this protocol version, because an older peer
 disconnects on an unknown `Hello`. A peer that names no protocol is still accepted.
+Remembering a peer's last version would not do: two upgraded members could treat each other as old
+forever. Nor would falling back after a disconnect, because a lost connection looks the same.
 """
 
 import logging
