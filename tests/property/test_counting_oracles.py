@@ -2,8 +2,17 @@
 
 They are installed for these tests alone (dependency group `oracles`); their licences and their rng
 are no matter here. Without them the tests are skipped by name.
-docs/reference/counting-methods.md says where and why
-each of them differs by design. Where no program has our rule, a model written from the rule counts.
+
+These differences are by design:
+
+- interregnum differs in ties that the lot or an earlier round decides.
+- stvpoll transfers several surpluses in one stage.
+- schulze-condorcet differs after first place: it computes the chains again without the winner.
+- starvote adds up preferences among three or more tied choices, as `star/1` does.
+- VoteKit is not used. It elects one candidate at a time, and lets others who have the quota receive
+  more votes. The Scottish Order does not.
+
+No program has `meek`, "no opinion" or the wide ties of `star/2`, so models count those.
 """
 
 import random
