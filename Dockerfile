@@ -25,14 +25,17 @@ RUN [ -e /usr/bin/caddy ] || printf '#!/bin/sh\necho "%s" >&2\nexit 6\n' \
 
 
 FROM ${BUILD_IMAGE:-${BASE_IMAGE:-${DEFAULT_BASE_IMAGE}}} AS build
-COPY requirements.lock requirements-build.lock /build/
+ARG BASE_IMAGE
+COPY requirements.lock requirements-build.lock deploy/fetch-tweetnacl /build/
 # PySyncObj has no wheel. It is pure Python, and is built with the locked setuptools.
+# Only a BASE_IMAGE of your own may go without TweetNaCl.js, since its machine may reach no mirror.
 RUN cd /build && export PIP_DISABLE_PIP_VERSION_CHECK=1 PIP_NO_CACHE_DIR=1 \
  && python3 -m venv pip && python3 -m venv --without-pip /opt/quorate \
  && pip/bin/pip install -q --require-hashes --only-binary :all: -r requirements-build.lock \
  && pip/bin/pip wheel -q --require-hashes --only-binary :all: --no-binary pysyncobj \
         --no-build-isolation --wheel-dir wheels -r requirements.lock \
- && pip/bin/pip --python /opt/quorate install -q --no-deps --no-index wheels/*.whl
+ && pip/bin/pip --python /opt/quorate install -q --no-deps --no-index wheels/*.whl \
+ && { sh fetch-tweetnacl /opt/quorate || [ -n "$BASE_IMAGE" ]; }
 COPY --from=caddy /usr/bin/caddy /build/
 COPY . /build/source/
 # `install` drops Caddy's file capability, with which a container without capabilities cannot run it.

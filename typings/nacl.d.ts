@@ -1,7 +1,6 @@
-/** The part of TweetNaCl that the booth uses. The vendored script sets this global. */
+/** The part of TweetNaCl that the booth uses. Its script sets this global. */
 declare var nacl: {
   scalarMult(secret: Uint8Array, point: Uint8Array): Uint8Array;
-  verify(a: Uint8Array, b: Uint8Array): boolean;
   sign: {
     keyPair: { fromSeed(seed: Uint8Array): { publicKey: Uint8Array; secretKey: Uint8Array } };
     detached: {

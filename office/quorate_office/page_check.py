@@ -6,6 +6,7 @@ handshake, HTTP/1.1, the order of headers and files, and the request for the man
 
 Rule 1. Redirects are not followed: a page that sends browsers elsewhere is not this page.
 Rule 2. Every response has a size limit, and one deadline covers them all.
+Rule 3. A server may lack TweetNaCl.js: a script that is not sent reveals no ballot.
 """
 
 from collections.abc import Iterator
@@ -26,6 +27,7 @@ from quorate_record.formats.booth_manifest import (
     MANIFEST,
     MAX_MANIFEST_BYTES,
     PATH,
+    TWEETNACL,
     PageFile,
     hash_of,
     read_folder,
@@ -34,6 +36,7 @@ from quorate_record.formats.booth_manifest import (
 )
 
 _COMPRESSION_OVERHEAD = 1024  # bytes by which compression may make a file longer
+_NOT_FOUND = f"is not there: the answer is {HTTPStatus.NOT_FOUND}"
 _LOADS_MORE = ("Refresh", "Link")
 """Headers that make browsers load what is in no file."""
 
@@ -48,6 +51,7 @@ class ServedPage:
     address: str
     manifest: bytes
     problems: tuple[tuple[str, str], ...]
+    lacks_library: bool = False
 
     @property
     def hash(self) -> bytes:
@@ -107,7 +111,11 @@ def _fetch_files(connection: Connection, address: str, path: str) -> ServedPage:
     except ValueError as error:
         problem = f"can't be read: {error}"
         return ServedPage(address, b"", ((MANIFEST, problem),))
-    return ServedPage(address, manifest, tuple(_check_files(connection, path, files)))
+    problems = list(_check_files(connection, path, files))
+    lacks_library = (TWEETNACL, _NOT_FOUND) in problems
+    if lacks_library:  # rule 3
+        problems.remove((TWEETNACL, _NOT_FOUND))
+    return ServedPage(address, manifest, tuple(problems), lacks_library)
 
 
 def _check_files(

@@ -11,6 +11,7 @@ from playwright.sync_api import Browser, Page, expect
 from quorate_counting import Question
 from quorate_office.meetings import secret
 from support.browsers.booth import WITHOUT_CURVES
+from support.browsers.tweetnacl import needs_library
 from support.nodes.cluster import eventually
 from support.pages import Council, Visitor
 from support.pages.accessibility import barriers
@@ -136,6 +137,7 @@ def test_a_tab_of_the_previous_user_casts_nothing(chromium: Browser, site: Counc
     window.context.close()
 
 
+@needs_library
 def test_a_holder_casts_secret_ballots_only_under_the_links_fingerprint(
     chromium: Browser, site: Council, tmp_path: Path
 ) -> None:

@@ -13,6 +13,7 @@ from quorate_record.crypto import hpke
 from quorate_record.crypto.onion import derive
 from quorate_record.formats.x25519 import is_public_key
 from support.browsers.booth import WITHOUT_CURVES, Booth
+from support.browsers.tweetnacl import needs_library
 from support.forgery import edwards
 from support.vectors import wycheproof
 
@@ -29,7 +30,9 @@ SECRETS = [bytes(32), bytes(range(32)), bytes(range(31, -1, -1)), b"\x80" * 32, 
 """WebKitGTK refuses a private key that begins with a zero byte."""
 
 
-@pytest.fixture(params=["WebCrypto", pytest.param("TweetNaCl", marks=pytest.mark.long)])
+@pytest.fixture(
+    params=["WebCrypto", pytest.param("TweetNaCl", marks=[pytest.mark.long, needs_library])]
+)
 def each_library(booth: Booth, request: pytest.FixtureRequest) -> Iterator[None]:
     if request.param == "TweetNaCl":
         booth.run(WITHOUT_CURVES)

@@ -26,6 +26,7 @@ from support import trust
 from support.browsers.booth import WITHOUT_CURVES
 from support.browsers.booth_server import Site, serving
 from support.browsers.booth_voter import Visitor
+from support.browsers.tweetnacl import needs_library
 from support.browsers.web_app import web_app
 from support.fakes import fake_sealed
 from support.fakes.client_fakes import FakeCluster
@@ -584,6 +585,7 @@ def test_an_old_browser_that_cannot_run_the_page_is_told_so(ada: Visitor) -> Non
     expect(ada.page.get_by_role("heading", name="This browser is too old")).to_be_visible()
 
 
+@needs_library
 def test_a_browser_without_the_curves_votes(ada: Visitor) -> None:
     ada.page.add_init_script(WITHOUT_CURVES)
     ada.follow_personal_link(**LETTER)

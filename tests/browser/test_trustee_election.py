@@ -18,6 +18,7 @@ from quorate_proto.signing.encoding import from_base64, to_base64
 from quorate_record.crypto.trustee_keys import derive_keys
 from support import second_reader
 from support.browsers.booth import WITHOUT_CURVES
+from support.browsers.tweetnacl import needs_library
 from support.browsers.web_app import web_app
 from support.nodes.cluster import LocalCluster, eventually
 from support.pages.trustee import BrowserTrustee, seed_in
@@ -192,6 +193,7 @@ def audit_as_outsider(club):
     assert {each["what"]: each["count"] for each in report["checks"]}["people"] == len(VOTES)
 
 
+@needs_library
 def test_the_record_passes_the_audit_although_a_key_is_lost(chromium, cluster, club, tmp_path):
     ada = from_disk(chromium, club.links["Ada"], tmp_path / "saved.html")
     ada.context.add_init_script(WITHOUT_CURVES)

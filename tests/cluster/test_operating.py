@@ -187,6 +187,13 @@ def test_the_packaged_desk_serves_its_guides(officer: HostedOfficer) -> None:
     assert "Hold your first election" in officer.open("/help/guides/first-election.md")
 
 
+def test_the_package_has_its_own_copy_of_tweetnacl(servers: Servers) -> None:
+    packaged = servers["n1"].output("cat /opt/quorate/share/nodejs/tweetnacl/nacl-fast.js")
+    served = servers.type(f"{CURL} https://{SITE}/booth/vendor/nacl-fast.js")
+    assert "crypto_scalarmult" in packaged
+    assert packaged in served
+
+
 def test_the_guides_election_is_counted(servers: Servers, held: str) -> None:
     assert re.search(r"^Barbara +1\b", servers.type(held), re.MULTILINE)
 

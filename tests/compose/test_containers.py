@@ -112,6 +112,16 @@ def test_the_image_runs_without_any_volume() -> None:
     assert run(*command).stdout == override(5, officers=False)
 
 
+@pytest.mark.usefixtures("variables")
+def test_the_image_has_tweetnacl_and_no_node_js() -> None:
+    script = (
+        "import shutil; from quorate_web.server.static_files import library_file;"
+        "print(len(library_file().content), shutil.which('node'))"
+    )
+    printed = run("docker", "run", "--rm", "--entrypoint", "python", IMAGE, "-c", script)
+    assert printed.stdout == "61966 None\n"
+
+
 def test_the_image_has_no_root_no_secrets_and_nothing_that_builds(
     variables: Mapping[str, str],
 ) -> None:

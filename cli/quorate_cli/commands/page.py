@@ -16,6 +16,7 @@ from quorate_cli.output import console
 from quorate_cli.output.console import command_line
 from quorate_client import Client, LocalError, NotFound
 from quorate_client.files.io import write_file
+from quorate_office.checks.voting_site import LIBRARY_MISSING
 from quorate_office.letters.mailing import parse_site_url
 from quorate_office.page_check import (
     ServedPage,
@@ -151,6 +152,8 @@ def check(
             "The server has the page of this version of Quorate. If it was upgraded, an officer "
             f"signs the new page: {command_line('quorate', 'election', 'page', election)}"
         )
+    if served.lacks_library:
+        console.print_note(LIBRARY_MISSING)
 
     document = {
         "address": served.address,

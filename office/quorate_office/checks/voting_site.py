@@ -7,6 +7,8 @@ in how much they demand:
 - `outage_problem`, for alerts: something answers. It must not raise a false alarm.
 - `readiness_problem`, for `quorate doctor`: one web server is ready, or what it lacks.
 - `portal_answers`, before opening: the certificate is valid, and a portal answers.
+
+`lacks_library` asks for the one file that a working site may lack.
 """
 
 import ssl
@@ -20,9 +22,16 @@ from quorate_office.checks.cluster_header import CLUSTER_HEADER
 from quorate_office.checks.connections import describe_failure, is_exempt
 from quorate_office.http_client import ProtocolError, Response, TlsFactory
 from quorate_office.tls import system_context, unverified_context
+from quorate_record.formats.booth_manifest import PATH, TWEETNACL
 
 NO_NODE = "it answers, but reaches no node that takes ballots"
 """The result of `readiness_problem` for a web server that runs without its cluster."""
+LIBRARY_MISSING = Message(
+    "the voting site lacks the library TweetNaCl.js, so Chrome and Edge before version 137, "
+    "Firefox before 130 and Safari before 18.4 cannot cast secret ballots; to install it, run "
+    "“sudo apt-get install node-tweetnacl” on the site's server",
+    code="check-library-missing",
+)
 
 _TIMEOUT_S = 4.0  # a web server waits up to 3 s for the nodes
 _TIMEOUTS_PER_DEADLINE = 3  # a name may also lead to dead servers, which are tried in turn
@@ -39,7 +48,7 @@ def identity_problem(url: str, get_cluster_id: Callable[[], bytes], timeout_s: f
     `get_cluster_id` is called only if a server answers.
     """
     try:
-        response = _request_ready(url, system_context, timeout_s)
+        response = _request(url, "/ready", system_context, timeout_s)
     except (OSError, UnicodeError) as error:
         return describe_failure(urlsplit(url).netloc, error)
     return _describe_wrong_site(url, response, get_cluster_id())
@@ -56,7 +65,7 @@ def outage_problem(url: str) -> str:
     if not url or is_exempt(parts.hostname or ""):
         return ""
     try:
-        response = _request_ready(url, unverified_context, _TIMEOUT_S)
+        response = _request(url, "/ready", unverified_context, _TIMEOUT_S)
     except (OSError, UnicodeError) as error:
         return describe_failure(parts.netloc, error)
     if response is not None:
@@ -88,17 +97,26 @@ def readiness_problem(url: str) -> str:
 def portal_answers(url: str, timeout_s: float) -> bool:
     """Return whether a portal answers at `url`."""
     try:
-        response = _request_ready(url, system_context, timeout_s, _MAX_BODY_BYTES)
+        response = _request(url, "/ready", system_context, timeout_s, _MAX_BODY_BYTES)
     except (OSError, UnicodeError):
         return False
     return response is not None and response.body == _PORTAL_BODY
 
 
-def _request_ready(
-    url: str, tls: TlsFactory, timeout_s: float, max_bytes: int = 0
+def lacks_library(url: str, timeout_s: float) -> bool:
+    """Return whether the site answers that it has no TweetNaCl.js."""
+    try:
+        response = _request(url, f"/{PATH}{TWEETNACL}", system_context, timeout_s)
+    except (OSError, UnicodeError):
+        return False
+    return response is not None and response.status == HTTPStatus.NOT_FOUND
+
+
+def _request(
+    url: str, page: str, tls: TlsFactory, timeout_s: float, max_bytes: int = 0
 ) -> Response | None:
-    """Return the response of `/ready`, or None if the server does not speak HTTP."""
-    path = f"{urlsplit(url).path}/ready"
+    """Return the response for one page of a site, or None if the server does not speak HTTP."""
+    path = urlsplit(url).path + page
     deadline_s = _TIMEOUTS_PER_DEADLINE * timeout_s
     try:
         with http_client.connect(url, deadline_s=deadline_s, timeout_s=timeout_s, tls=tls) as site:

@@ -8,8 +8,11 @@ the definition or in a `page` action.
 Rule 1: a name cannot leave the folder, and needs no escaping in a URL.
 Rule 2: the folder's own URL serves `index.html`, with the files that it includes.
 Rule 3: bundles are made from the folder's scripts, and are listed and served like them.
+Rule 4: `dependencies.json` pins the files that are not in the folder. The manifest lists them, also
+        on a server that lacks them, so the page hash follows from the folder alone.
 """
 
+import json
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
@@ -24,6 +27,9 @@ PATH = "booth/"
 """The booth's folder, relative to the address of the voting site."""
 MANIFEST = "files.json"
 INDEX = "index.html"
+DEPENDENCIES = "dependencies.json"
+TWEETNACL = "vendor/nacl-fast.js"
+"""The one dependency. Only browsers without Ed25519 or X25519 load it."""
 MAX_FILES = 200
 MAX_BYTES = 16 << 20
 """The size limit of all files together."""
@@ -48,13 +54,26 @@ class PageFile(NamedTuple):
 
 def write_manifest(contents: Mapping[str, bytes]) -> bytes:
     """Return `files.json` for file contents by name. Raises ValueError if they are no booth."""
-    files = [PageFile.of(name, contents[name]) for name in sorted(contents)]
+    files_by_name = read_dependencies(contents.get(DEPENDENCIES, b"{}"))
+    files_by_name |= {name: PageFile.of(name, content) for name, content in contents.items()}
+    files = sorted(files_by_name.values())
     entries = [
         {"name": file.name, "sha256": to_base64(file.sha256), "size": file.size} for file in files
     ]
     written = to_json({"files": entries, "version": 1})
     read_manifest(written)  # never write a manifest that readers would refuse
     return written
+
+
+def read_dependencies(written: bytes) -> dict[str, PageFile]:
+    """Parse `dependencies.json`, and return its files by name. Raises ValueError."""
+    try:
+        return {
+            name: PageFile(name, bytes.fromhex(pin["sha256"]), pin["size"])
+            for name, pin in json.loads(written).items()
+        }
+    except (AttributeError, KeyError, RecursionError, TypeError, ValueError):
+        raise ValueError(f"{DEPENDENCIES} must give each file's sha256 and size") from None
 
 
 def read_manifest(written: bytes) -> tuple[PageFile, ...]:

@@ -56,7 +56,8 @@ def with_bundles(files: Mapping[str, bytes]) -> dict[str, bytes]:
     """
     stems: set[str] = set()
     for name, content in files.items():
-        if name.endswith(".js"):
+        # A copy of a served folder has bundles, whose addresses start at their modules' paths.
+        if name.endswith(".js") and not name.endswith(SUFFIX):
             addresses = _REFERENCE.findall(content.decode(errors="replace"))
             stems.update(_resolve(name, address) for address in addresses)
 

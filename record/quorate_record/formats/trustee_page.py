@@ -1,7 +1,8 @@
 """The trustee's page: one HTML file that has its script, styles and texts inside.
 
 The file depends on the sources alone. So every server of one release serves the same bytes, and a
-trustee can compare the SHA-256 of a saved copy with that of any other installation.
+trustee can compare the SHA-256 of a saved copy with that of any other installation. Of TweetNaCl.js
+it holds only the hash. A browser that needs the library fetches it from the trustee's site.
 """
 
 import re
@@ -11,6 +12,7 @@ from string import Template
 from typing import NamedTuple
 
 from quorate_proto.signing.encoding import digest
+from quorate_record.formats.booth_manifest import DEPENDENCIES, TWEETNACL, read_dependencies
 from quorate_record.formats.module_bundle import bundle
 
 FILE_NAME = "quorate-trustee.html"
@@ -43,10 +45,12 @@ def build(package: Path) -> TrusteePage:
     if match := _ENDS_ELEMENT.search(script + style):
         raise ValueError(f"a source contains {match[0]}, which cannot stand inside the page")
 
+    dependencies = read_dependencies((package / "booth" / DEPENDENCIES).read_bytes())
+    library = _integrity(dependencies[TWEETNACL].sha256)
     policy = "; ".join(
         (
             "default-src 'none'",
-            f"script-src {_hash_source(script)}",
+            f"script-src {_hash_source(script)} '{library}'",
             f"style-src {_hash_source(style)}",
             "img-src data:",
             f"connect-src {_ANY_SITE}",
@@ -56,10 +60,15 @@ def build(package: Path) -> TrusteePage:
         )
     )
     template = Template((package / "trustee/page.html").read_text("utf-8"))
-    content = template.substitute(policy=policy, script=script, style=style)
+    content = template.substitute(policy=policy, script=script, style=style, library=library)
     return TrusteePage(content.encode(), policy)
 
 
 def _hash_source(text: str) -> str:
     """Return the source expression by which a Content Security Policy allows this inline text."""
-    return f"'sha256-{b64encode(digest(text.encode())).decode()}'"
+    return f"'{_integrity(digest(text.encode()))}'"
+
+
+def _integrity(sha256: bytes) -> str:
+    """Return a hash as Subresource Integrity writes it."""
+    return f"sha256-{b64encode(sha256).decode()}"

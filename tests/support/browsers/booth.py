@@ -12,8 +12,9 @@ from typing import Any, cast
 
 from playwright.sync_api import Page
 
-from quorate_record.formats.booth_manifest import read_folder
+from quorate_record.formats.booth_manifest import TWEETNACL, read_folder
 from support.browsers.firefox import Firefox
+from support.browsers.tweetnacl import LIBRARY
 
 MODULES = (
     "errors",
@@ -112,7 +113,8 @@ class Booth:
 @contextmanager
 def serving(folder: Path) -> Generator[str]:
     """Serve a folder under a strict content security policy, and yield its address."""
-    server = ThreadingHTTPServer(("127.0.0.1", 0), partial(_Handler, read_folder(folder)))
+    files = read_folder(folder) | {TWEETNACL: LIBRARY}
+    server = ThreadingHTTPServer(("127.0.0.1", 0), partial(_Handler, files))
     thread = Thread(target=server.serve_forever, args=(0.05,))
     thread.start()
     try:

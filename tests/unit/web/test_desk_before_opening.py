@@ -32,8 +32,11 @@ from quorate_office.portal import RUNNING_FILE
 from quorate_proto.v1.cluster_pb2 import NodeStatus
 from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
+from quorate_web.server import tweetnacl
 from quorate_web.server.settings import Settings
+from quorate_web.server.static_files import library_file
 from quorate_web.site.app import make_app
+from support.browsers.tweetnacl import needs_library
 from support.fakes.fake_admin_cluster import OfficeStandIn
 from support.fakes.fake_voter_cluster import StandIn
 from support.nodes.cluster import free_ports
@@ -172,6 +175,26 @@ def test_working_site_mail_and_backup_pass_without_a_mail_being_sent(
     assert working == ["site", "mail", "backup"]
     assert (mail_server.logins, mail_server.mails) == (["right"], [])
     assert "Try the address on a phone too" in page.text
+
+
+def test_site_without_tweetnacl_names_the_browsers_and_the_command(
+    desk, keys, tmp_path, monkeypatch
+):
+    monkeypatch.setattr(tweetnacl, "PREFIXES", ())
+    library_file.cache_clear()
+    with serving(voting_site(), *keys) as port:
+        change_settings(tmp_path, lambda _: Organisation(site=f"https://{HOST}:{port}"))
+        found = rows(result(desk))
+    assert "Works" in found["site"]
+    assert "Safari before 18.4 cannot cast secret ballots" in found["browsers"]
+    assert "sudo apt-get install node-tweetnacl" in found["browsers"]
+
+
+@needs_library
+def test_site_with_tweetnacl_gets_no_warning_about_browsers(connect, keys):
+    with serving(voting_site(), *keys) as port:
+        finding = check_site(f"https://{HOST}:{port}", connect)
+    assert (finding.verdict, finding.browser_warning) == (Verdict.PASSED, "")
 
 
 @pytest.mark.long

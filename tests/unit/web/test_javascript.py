@@ -32,7 +32,7 @@ def test_the_type_checker_finds_nothing_but_a_planted_error(tmp_path):
 
 
 def copy_for_tsc(folder):
-    """Copy the scripts. Exactly the vendored and the listed ones say `@ts-nocheck` in the copy."""
+    """Copy the scripts. Exactly the listed ones say `@ts-nocheck` in the copy."""
     shutil.copy(ROOT / "tsconfig.json", folder)
     shutil.copytree(ROOT / "typings", folder / "typings")
     scripts = {path.relative_to(ROOT) for path in ROOT.glob("web/**/*.*js")}
@@ -40,7 +40,7 @@ def copy_for_tsc(folder):
     assert not untyped - scripts, f"moved or deleted; correct {UNTYPED.name}"
     for script in scripts:
         text = re.sub(rb"@ts-(no)?check", b"", (ROOT / script).read_bytes())
-        if script in untyped or "vendor" in script.parts:
+        if script in untyped:
             text = b"// @ts-nocheck\n" + text
         (folder / script).parent.mkdir(parents=True, exist_ok=True)
         (folder / script).write_bytes(text)

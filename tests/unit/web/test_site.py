@@ -10,7 +10,7 @@ from quorate_client import NotDone
 from quorate_client.api.voting import Challenge
 from quorate_office.page_check import installed_manifest
 from quorate_proto.v1.auth_pb2 import GetChallengeResponse
-from quorate_record.formats.booth_manifest import PageFile, read_manifest
+from quorate_record.formats.booth_manifest import TWEETNACL, PageFile, read_manifest
 from quorate_web.server.settings import Settings
 from quorate_web.site.app import make_app
 from support.fakes.fake_voter_cluster import StandIn
@@ -28,7 +28,8 @@ def test_the_manifest_is_that_of_the_installation_and_covers_the_bundles(browser
     files = read_manifest(listed.content)
     assert any(file.name.endswith(".bundle.js") for file in files)
     for file in files:
-        assert PageFile.of(file.name, browser.get(f"/booth/{file.name}").content) == file
+        if file.name != TWEETNACL:  # a dependency: see test_tweetnacl.py
+            assert PageFile.of(file.name, browser.get(f"/booth/{file.name}").content) == file
     assert browser.get("/booth/").content == browser.get("/booth/index.html").content
     assert browser.get("/booth").url.path == "/booth/"
     again = browser.get("/booth/files.json", headers={"If-None-Match": listed.headers["ETag"]})

@@ -10,6 +10,7 @@
 export const ERROR_MESSAGES = Object.freeze({
   "browser-insecure": "Secret votes need HTTPS, and this address has none. Another browser will not help. Tell the people who hold the vote.",
   "browser-old": "This browser can't encrypt a ballot. You need at least Chrome 103, Firefox 115 or Safari 15.5.",
+  "browser-library": "This browser needs an extra file to encrypt a ballot, and the voting site did not send it. Load the page again, or use at least Chrome 137, Firefox 130 or Safari 18.4.",
   "code-letters": "A code has no {letters}.",
   "code-length": "A code has 26 letters and digits, and this has {count}.",
   "code-wrong": "A letter or digit of the code is wrong: compare it with the letter.",

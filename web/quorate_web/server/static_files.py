@@ -23,9 +23,18 @@ from starlette.requests import Request
 from starlette.responses import Response
 from starlette.types import Receive, Scope, Send
 
-from quorate_record.formats.booth_manifest import INDEX, MANIFEST, read_folder, write_manifest
+from quorate_record.formats.booth_manifest import (
+    DEPENDENCIES,
+    INDEX,
+    MANIFEST,
+    TWEETNACL,
+    read_dependencies,
+    read_folder,
+    write_manifest,
+)
 from quorate_record.formats.booth_page import compact
 from quorate_record.formats.module_bundle import bundle
+from quorate_web.server.tweetnacl import read_library
 
 REVALIDATE = "no-cache"
 IMMUTABLE = "max-age=31536000, immutable"
@@ -131,11 +140,29 @@ class StaticFilesApp:
         """Respond with the file at the request's path."""
         if scope["method"] not in {"GET", "HEAD"}:
             raise HTTPException(405)
-        file = static_files().get(scope["path"])
-        if file is None:
+        if scope["path"] == f"/booth/{TWEETNACL}":
+            response = _library_response(Request(scope))
+        elif file := static_files().get(scope["path"]):
+            response = file.respond(Request(scope))
+        else:
             raise HTTPException(404)
-        response = file.respond(Request(scope))
         await response(scope, receive, send)
+
+
+@cache
+def library_file() -> StaticFile:
+    """Return TweetNaCl.js. Raises FileNotFoundError, which is not cached: no restart is needed."""
+    dependencies = read_dependencies(static_files()[f"/booth/{DEPENDENCIES}"].content)
+    return StaticFile(TWEETNACL, read_library(dependencies[TWEETNACL]))
+
+
+def _library_response(request: Request) -> Response:
+    try:
+        response = library_file().respond(request)
+    except FileNotFoundError:
+        raise HTTPException(404) from None
+    response.headers["Access-Control-Allow-Origin"] = "*"  # for a trustee's saved page
+    return response
 
 
 def colour_styles(colour: str) -> StaticFile:

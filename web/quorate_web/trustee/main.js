@@ -2,6 +2,9 @@
 /** The trustee's page: shows the next step, and looks for a new one every few seconds. */
 
 import { checkBrowser } from "../booth/crypto/onion.js";
+import { LibraryMissing, setLibraryLoader } from "../booth/crypto/tweetnacl.js";
+import { CodedError } from "../booth/errors.js";
+import { runLibraryFrom } from "./crypto/tweetnacl.js";
 import { ensure, Refusal } from "./refusal.js";
 import { readLink } from "./relay.js";
 import { isSameStep, Trustee } from "./steps/trustee.js";
@@ -26,6 +29,7 @@ const enqueue = (task) => (queue = queue.then(task));
 /** @param {unknown} error */
 function refusalOf(error) {
   if (error instanceof Refusal) return { code: error.code, details: error.details };
+  if (error instanceof LibraryMissing) return { code: "library", details: {} };
   console.error(error);
   return { code: "broken", details: {} };
 }
@@ -93,6 +97,23 @@ async function poll() {
   setTimeout(poll, shown?.isTeller ? TELLER_POLL_MS : POLL_MS);
 }
 
+async function start() {
+  try {
+    await checkBrowser();
+  } catch (error) {
+    const lacksLibrary = error instanceof CodedError && error.code === "browser-library";
+    if (!lacksLibrary) return show({ view: "unavailable", facts: { code: "browser", details: {} } });
+    // Without a link, the page asks for one: it names the site that has the library.
+    if (link) {
+      show({ view: "unavailable", facts: { code: "library", details: {} } });
+      setTimeout(start, POLL_MS);
+      return;
+    }
+  }
+  await poll();
+}
+
+setLibraryLoader(async () => link && runLibraryFrom(link.site));
 setLanguage(navigator.languages);
 addEventListener("hashchange", () => location.reload());
-checkBrowser().then(poll, () => show({ view: "unavailable", facts: { code: "browser", details: {} } }));
+start();

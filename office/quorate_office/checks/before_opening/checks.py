@@ -30,9 +30,20 @@ def check_site(
 
     `is_lan` says that it is served to the local network only, whatever its name.
     """
+    url = url.rstrip("/")
+    finding = _check_address(url, connect, is_secret=is_secret, is_lan=is_lan)
+    # An address of this computer fails, but officers rehearse there.
+    is_our_site = finding.verdict in {Verdict.PASSED, Verdict.LAN_ONLY} or is_local_url(url)
+    if is_our_site and voting_site.lacks_library(url, TIMEOUT_S):
+        return finding._replace(browser_warning=voting_site.LIBRARY_MISSING)
+    return finding
+
+
+def _check_address(
+    url: str, connect: Callable[[], Client], *, is_secret: bool, is_lan: bool
+) -> Finding:
     parts = urlsplit(url)
     host = parts.hostname or ""
-    url = url.rstrip("/")
     if not url:
         text = "the voting site has no address yet; invitations need one"
         return failed(Message(text, code="check-site-missing"))

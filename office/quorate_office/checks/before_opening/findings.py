@@ -32,6 +32,8 @@ class Finding(NamedTuple):
     verdict: Verdict
     message: str
     copied: datetime | None = None
+    browser_warning: str = ""
+    """For the voting site: which browsers cannot vote there, and what to do."""
 
 
 def failed(message: str) -> Finding:

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate_record.formats.booth_manifest import hash_of, write_manifest
+from quorate_record.formats.booth_manifest import TWEETNACL, hash_of, write_manifest
 from support.browsers.booth_server import FILES, Site, serving
 from support.processes.terminal import Terminal
 
@@ -35,6 +35,21 @@ def test_a_page_is_compared_with_a_hash_that_somebody_has_written_down(terminal:
         out, _ = terminal.run("page", "check", site.address, "--hash", HASH, "--json", exit_code=1)
     document = json.loads(out)
     assert (document["same"], document["wanted"], document["differs"]) == (False, HASH, [])
+
+
+@pytest.mark.long
+def test_page_is_genuine_without_the_library_but_not_with_another(terminal: Terminal) -> None:
+    files = FILES | {TWEETNACL: b"nacl"}
+    page_hash = hash_of(write_manifest(files)).hex()
+    with serving(Site()) as site:
+        site.put(files)
+        del site.answers[f"/booth/{TWEETNACL}"]
+        out, err = terminal.run("page", "check", site.address, "--hash", page_hash)
+        assert "is the page of this hash" in out
+        assert "node-tweetnacl" in err
+        site.answers[f"/booth/{TWEETNACL}"] = (200, {}, b"spy")
+        out, _ = terminal.run("page", "check", site.address, "--hash", page_hash, exit_code=1)
+        assert f"{TWEETNACL}  does not match the list of files" in out
 
 
 @pytest.mark.parametrize("given", ["", "00", "x" * 64])

@@ -4,18 +4,18 @@
  *
  * Rule 1. WebCrypto goes first, since it is far faster and runs in constant time.
  * Rule 2. TweetNaCl does each operation that WebCrypto refuses. One test at the start would not do:
- * WebKitGTK has both curves, and refuses a private key that begins with a zero byte.
+ * WebKitGTK has both curves, and refuses a private key that begins with a zero byte. The library is
+ * loaded at the first refusal, so every operation may throw LibraryMissing.
  * Rule 3. WebCrypto verifies only if it judges `PROBE` as the nodes do. WebKitGTK does not, and
  * also crashes on some invalid keys.
  * Rule 4. Other inputs on which libraries differ are settled outside them, here and in `ed25519.js`.
  */
 
-import { concat, fromBase64, fromHex } from "../formats/bytes.js";
-import "../vendor/nacl-fast.js";
+import { concat, fromBase64, fromHex, toHex } from "../formats/bytes.js";
+import { loadTweetNaCl } from "./tweetnacl.js";
 
 /** WebCrypto takes no view of shared memory, and the pages make none. @typedef {Uint8Array<ArrayBuffer>} Unshared */
 
-const { nacl } = globalThis;
 const KEY_BYTES = 32;
 /** RFC 8410. Keys are never given as JWK: one browser takes a JWK with another key's public half. */
 const PKCS8_PREFIX = {
@@ -31,6 +31,17 @@ const PROBE = {
   valid: fromHex("1e3d24fcba9f449313c81be4dabded6a7384d968976348137cb5ac466800d91b503afd3135bb9edb2554438323e466a04671da31ac4e6af3ab1f32700bd9dd0d"),
   invalid: fromHex("37e0c4661dd7330a3db6fb5a124c37ffe6a027999959b0ef76d19b40bb3f53b432ba0d30aa0aabdbe1ea72d5420999ea77bc6167b0b2be69e0a2b9c2e31ede0a"),
 };
+/** Every point that makes the secret of X25519 all zeros (RFC 7748, section 6.1), without its top bit. */
+const LOW_ORDER = new Set([
+  "0000000000000000000000000000000000000000000000000000000000000000",
+  "0100000000000000000000000000000000000000000000000000000000000000",
+  "e0eb7a7c3b41b8ae1656e3faf19fc46ada098deb9c32b1fd866205165f49b800",
+  "5f9c95bca3508c24b1d0b1559c83ef5b04445cc4581c8e86d8224eddd09f1157",
+  "ecffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
+  // 0 and 1 again, written as p and p + 1.
+  "edffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
+  "eeffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
+]);
 /** @type {Promise<boolean> | undefined} */
 let agreesOnProbe;
 
@@ -40,6 +51,7 @@ export async function signingPublicKey(seed) {
     const { x } = await crypto.subtle.exportKey("jwk", await importPrivateKey("Ed25519", seed, "sign"));
     return fromBase64(x ?? "");
   } catch {
+    const nacl = await loadTweetNaCl();
     return nacl.sign.keyPair.fromSeed(seed).publicKey;
   }
 }
@@ -49,6 +61,7 @@ export async function sign(seed, message) {
   try {
     return new Uint8Array(await crypto.subtle.sign("Ed25519", await importPrivateKey("Ed25519", seed, "sign"), /** @type {Unshared} */ (message)));
   } catch {
+    const nacl = await loadTweetNaCl();
     return nacl.sign.detached(message, nacl.sign.keyPair.fromSeed(seed).secretKey);
   }
 }
@@ -64,7 +77,9 @@ export async function sign(seed, message) {
 export async function verify(key, message, signature) {
   agreesOnProbe ??= runProbe().catch(() => false);
   const verdict = (await agreesOnProbe) ? await verifyNatively(key, message, signature).catch(() => null) : null;
-  return verdict ?? nacl.sign.detached.verify(message, signature, key);
+  if (verdict !== null) return verdict;
+  const nacl = await loadTweetNaCl();
+  return nacl.sign.detached.verify(message, signature, key);
 }
 
 async function runProbe() {
@@ -89,10 +104,18 @@ export async function createExchange(secret) {
   return async (publicKey) => {
     const point = publicKey.slice();
     point[KEY_BYTES - 1] &= 0x7f; // RFC 7748 ignores this bit; do not rely on every browser to
-    const shared = (own && (await deriveBits(own, point).catch(() => null))) ?? nacl.scalarMult(secret, point);
-    if (nacl.verify(shared, new Uint8Array(KEY_BYTES))) throw new DOMException("the point has low order", "OperationError");
-    return shared;
+    // WebCrypto refuses these too. If that led to the library, one ballot could make a trustee need it.
+    if (hasLowOrder(point)) throw new DOMException("the point has low order", "OperationError");
+    const shared = own && (await deriveBits(own, point).catch(() => null));
+    if (shared) return shared;
+    const nacl = await loadTweetNaCl();
+    return nacl.scalarMult(secret, point);
   };
+}
+
+/** Return whether a point of X25519, whose top bit is clear, has low order. @param {Uint8Array} point */
+export function hasLowOrder(point) {
+  return LOW_ORDER.has(toHex(point));
 }
 
 /** @param {CryptoKey} own @param {Unshared} point */

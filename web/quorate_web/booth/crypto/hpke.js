@@ -6,8 +6,8 @@
  * ephemeral key, and can use it later to prove a box's content.
  */
 
-import { concat, toHex, utf8 } from "../formats/bytes.js";
-import { createExchange } from "./curves.js";
+import { concat, utf8 } from "../formats/bytes.js";
+import { createExchange, hasLowOrder } from "./curves.js";
 import { u8 } from "./encoding.js";
 
 const KEM = Uint8Array.from([...utf8("KEM"), 0, 32]); // RFC 9180, section 4.1
@@ -18,13 +18,6 @@ const HASH_BYTES = 32;
 const BASE_MODE = u8(0);
 /** The base point of X25519 (RFC 7748, section 6.1). */
 export const BASE_POINT = Uint8Array.from({ length: HASH_BYTES }, (_, at) => (at ? 0 : 9));
-const LOW_ORDER = new Set([
-  "0000000000000000000000000000000000000000000000000000000000000000",
-  "0100000000000000000000000000000000000000000000000000000000000000",
-  "e0eb7a7c3b41b8ae1656e3faf19fc46ada098deb9c32b1fd866205165f49b800",
-  "5f9c95bca3508c24b1d0b1559c83ef5b04445cc4581c8e86d8224eddd09f1157",
-  "ecffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
-]);
 
 /**
  * Return whether 32 bytes are a valid public key: canonical (below 2^255 - 19), and not of low
@@ -34,7 +27,7 @@ const LOW_ORDER = new Set([
  */
 export function isPublicKey(key) {
   const isBelow = key[31] < 0x7f || key[0] < 0xed || key.subarray(1, 31).some((byte) => byte < 255);
-  return key.length === 32 && key[31] < 0x80 && isBelow && !LOW_ORDER.has(toHex(key));
+  return key.length === 32 && key[31] < 0x80 && isBelow && !hasLowOrder(key);
 }
 
 /**

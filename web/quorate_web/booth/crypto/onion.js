@@ -10,9 +10,10 @@ import { CodedError } from "../errors.js";
 import { concat } from "../formats/bytes.js";
 import { toJson } from "../formats/canonical_json.js";
 import { toBase32 } from "../formats/definition.js";
-import { createSigner } from "./ed25519.js";
+import { createSigner, isSigned } from "./ed25519.js";
 import { derive, digest, tag, u64, u8 } from "./encoding.js";
 import { BASE_POINT, seal } from "./hpke.js";
+import { LibraryMissing } from "./tweetnacl.js";
 
 const SEED_BYTES = 32;
 const BLANK = 0x20;
@@ -63,11 +64,13 @@ export async function checkBrowser() {
   if (!globalThis.crypto?.subtle) throw new CodedError("browser-insecure");
   if (!("findLast" in Array.prototype)) throw new CodedError("browser-old"); // as in start.js
   try {
+    // Each operation once, so that TweetNaCl is loaded now if needed: later, its server may be gone.
     const seed = crypto.getRandomValues(new Uint8Array(SEED_BYTES));
-    await createSigner(seed);
+    const signer = await createSigner(seed);
+    await isSigned(signer.publicKey, seed, await signer.sign(seed));
     await seal(BASE_POINT, seed, seed, seed);
-  } catch {
-    throw new CodedError("browser-old");
+  } catch (error) {
+    throw new CodedError(error instanceof LibraryMissing ? "browser-library" : "browser-old");
   }
 }
 

@@ -51,6 +51,7 @@ class Row(NamedTuple):
     topic: Topic
     finding: Finding | None
     text: Text | None
+    browser_warning: Text | None = None
 
 
 class Card(NamedTuple):
@@ -100,7 +101,8 @@ def _row(desk: DeskSite, topic: Topic, finding: Finding | None, *, forbids_proxi
     if topic is Topic.PORTAL:
         has_mail = desk.organisation.mail.is_set_up
         finding = with_portal_needs(finding, has_mail=has_mail, forbids_proxies=forbids_proxies)
-    return Row(topic, finding, error_text(finding.message))
+    browser_warning = error_text(finding.browser_warning) if finding.browser_warning else None
+    return Row(topic, finding, error_text(finding.message), browser_warning)
 
 
 @offline_page

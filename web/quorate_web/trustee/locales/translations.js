@@ -168,6 +168,7 @@ export const TRANSLATIONS = {
   "refused.wait-helpers": "Um für {name} zu öffnen, brauchen Sie Anteile anderer Vertrauenspersonen. Bisher haben Sie {count} von {needed}.",
   "refused.browser": "Diesem Browser fehlt die nötige Kryptografie. Nehmen Sie Chrome oder Edge 103, Firefox 115, Safari 16 oder neuer.",
   "refused.storage": "Dieser Browser lässt die Seite nichts speichern. Erlauben Sie Websitedaten, schaffen Sie Platz, oder nehmen Sie einen anderen Browser.",
+  "refused.library": "Dieser Browser braucht für die Kryptografie eine zusätzliche Datei, die der Server nicht geschickt hat. Nichts ist verloren. Prüfen Sie Ihre Verbindung. Bleibt diese Meldung, sagen Sie der Wahlleitung Bescheid.",
   "refused.offline": "Der Server antwortet nicht. Nichts ist verloren. Prüfen Sie Ihre Verbindung, und versuchen Sie es noch einmal.",
   "refused.broken": "Etwas Unerwartetes ist schiefgegangen. Laden Sie die Seite neu. Wenn das nicht hilft, sagen Sie es der Wahlleitung.",
   "refused.relay": "Der Server hat das abgelehnt: {reason}",
