@@ -15,17 +15,24 @@ from quorate_record.formats.x25519 import is_public_key
 from support.browsers.booth import WITHOUT_CURVES, Booth
 from support.browsers.tweetnacl import needs_library
 from support.forgery import edwards
-from support.vectors import wycheproof
+from support.vectors import exchanges, signatures, symmetric
 
 pytestmark = pytest.mark.long
-
-unhex = bytes.fromhex
 
 FLAWS = """
 const flaws = async (cases, read) => Promise.all(cases.map(async (each) => {
   try { await read(each); return ""; } catch (error) { return error.code ?? String(error); }
 }));
 """
+EXCHANGE = """return Promise.all(given.cases.map(async ([secret, point]) =>
+  (await t.createExchange(secret))(point).catch((error) => error.name)));"""
+READING_THE_TOP_BIT = """
+crypto.subtle.importKey = (format, key, curve, ...others) => {
+  const isMisread = format === "raw" && curve === "X25519" && key[31] & 0x80;
+  const read = isMisread ? t.BASE_POINT : key;
+  return SubtleCrypto.prototype.importKey.call(crypto.subtle, format, read, curve, ...others);
+};"""
+"""A script after which WebCrypto takes a point with the top bit for another point."""
 SECRETS = [bytes(32), bytes(range(32)), bytes(range(31, -1, -1)), b"\x80" * 32, b"\xff" * 32]
 """WebKitGTK refuses a private key that begins with a zero byte."""
 
@@ -92,21 +99,49 @@ def test_a_key_exchange_gives_and_refuses_what_python_does(booth: Booth) -> None
         except ValueError:
             return "OperationError"
 
-    cases = [(unhex(secret), unhex(point)) for _, point, secret, _ in wycheproof("x25519")]
     points = [start + u for start in (0, edwards.P - 1, 2**255) for u in (0, 1, 2, 9)]
-    cases += [(secret, u.to_bytes(32, "little")) for secret in SECRETS for u in points]
-    made = booth.run(
-        """return Promise.all(given.cases.map(async ([secret, point]) =>
-          (await t.createExchange(secret))(point).catch((error) => error.name)));""",
-        cases=cases,
-    )
+    cases = [(secret, u.to_bytes(32, "little")) for secret in SECRETS for u in points]
+    made = booth.run(EXCHANGE, cases=cases)
     assert made == [exchange(*case) for case in cases]
     assert "OperationError" in made
 
 
+def wrong_exchanges(booth: Booth, cases: list[exchanges.Exchange]) -> list[str]:
+    """Return the names of the cases for which the booth has another result."""
+    results = booth.run(EXCHANGE, cases=[(case.secret, case.point) for case in cases])
+    pairs = zip(cases, results, strict=True)
+    return [case.name for case, result in pairs if result != (case.shared or "OperationError")]
+
+
+@pytest.mark.usefixtures("each_library")
+def test_x25519_edge_cases_give_the_secrets_of_rfc_7748(booth: Booth) -> None:
+    assert wrong_exchanges(booth, exchanges.cases()) == []
+
+
+def test_the_top_bit_of_a_point_is_ignored_even_if_webcrypto_reads_it(booth: Booth) -> None:
+    cases = [case for case in exchanges.cases() if case.point[-1] & 0x80]
+    booth.run(READING_THE_TOP_BIT)
+    try:
+        assert wrong_exchanges(booth, cases) == []
+    finally:
+        booth.run("delete crypto.subtle.importKey;")
+
+
+@pytest.mark.usefixtures("each_library")
+def test_ed25519_edge_cases_get_the_verdicts_of_the_nodes(booth: Booth) -> None:
+    cases = [*signatures.valid(), *signatures.invalid(), *signatures.of_small_order()]
+    verdicts = booth.run(
+        "return Promise.all(given.cases.map(([, ...signed]) => t.isSigned(...signed)));",
+        cases=cases,
+    )
+    pairs = zip(cases, verdicts, strict=True)
+    misjudged = [case.name for case, verdict in pairs if verdict != (case in signatures.valid())]
+    assert not misjudged, "; ".join(misjudged)
+
+
 @pytest.mark.usefixtures("each_library")
 def test_a_signature_is_good_exactly_where_python_says_so(booth: Booth) -> None:
-    cases = [(unhex(key), unhex(m), unhex(s)) for _, key, m, s, _ in wycheproof("ed25519")]
+    cases = []
     message, secret, nonce = b"a ballot", 12345, 67890
     honest = edwards.multiply(secret, edwards.BASE)
     r = edwards.multiply(nonce, edwards.BASE)
@@ -154,7 +189,7 @@ def test_webcrypto_verifies_only_if_it_passes_the_probe(booth: Booth, verdict: b
 
 
 def test_something_is_sealed_to_the_keys_that_python_takes(booth: Booth) -> None:
-    keys = [unhex(public) for _, public, _, _ in wycheproof("x25519")]
+    keys = [case.point for case in exchanges.cases()]
     keys += [key[:31] + bytes([key[31] | 128]) for key in keys]
     keys += [(2**255 - 19 + more).to_bytes(32, "little") for more in range(-1, 19)]
     found = booth.run("return given.keys.map((key) => t.isPublicKey(key));", keys=keys)
@@ -182,7 +217,7 @@ def test_what_is_sealed_in_a_browser_opens_in_python(booth: Booth) -> None:
 
 
 def test_keys_are_derived_as_in_python(booth: Booth) -> None:
-    cases = [(unhex(i), unhex(s), unhex(f)) for _, i, s, f, _ in wycheproof("hkdf_sha256") if i]
+    cases = [(case.seed, case.salt, case.info) for case in symmetric.derivations()]
     made = booth.run(
         "return Promise.all(given.cases.map((each) => t.derive(...each)));", cases=cases
     )

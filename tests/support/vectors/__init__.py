@@ -1,14 +1,5 @@
-"""Test vectors of others, as they published them; bytes in hex.
+"""Edge cases of the cryptographic primitives, constructed from the rules of their standards.
 
-`wycheproof.json`: a selection of Project Wycheproof's (C2SP; Apache License 2.0), without messages
-that are long. The numbers are its `tcId`s.
+Each case has a name that says its kind, and the result that its rule demands. The unit tests
+confirm these results with `cryptography`, and the browser tests hold the booth to them.
 """
-
-import json
-from pathlib import Path
-from typing import Any, cast
-
-
-def wycheproof(name: str) -> list[list[Any]]:
-    found = json.loads((Path(__file__).parent / "wycheproof.json").read_text())
-    return cast("list[list[Any]]", found[name])

@@ -2,14 +2,16 @@
 
 import hmac
 from collections.abc import Iterator
+from contextlib import suppress
 
 import pytest
 import rfc8785
-from cryptography.exceptions import InvalidTag
-from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+from cryptography.exceptions import InvalidSignature
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey, Ed25519PublicKey
 from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PrivateKey, X25519PublicKey
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from cryptography.hazmat.primitives.hashes import SHA256
+from cryptography.hazmat.primitives.hmac import HMAC
 from cryptography.hazmat.primitives.hpke import AEAD, KDF, KEM, Suite
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 
@@ -20,7 +22,7 @@ from quorate_record.crypto.onion import derive
 from quorate_record.formats.x25519 import is_low_order, is_public_key
 from support import trust
 from support.forgery import edwards
-from support.vectors import wycheproof
+from support.vectors import exchanges, signatures, symmetric
 
 unhex = bytes.fromhex
 
@@ -133,40 +135,76 @@ def test_only_canonical_json_is_accepted(spelling: bytes) -> None:
         from_json(spelling)
 
 
-# ---------------------------------------------------------------------- Wycheproof
+# ---------------------------------------------------------------------- edge cases
 
 
-def test_ed25519_passes_the_wycheproof_vectors() -> None:
-    for number, key, message, signature, is_good in wycheproof("ed25519"):
-        assert is_signed(unhex(key), unhex(message), unhex(signature)) is is_good, number
+def library_verifies(case: signatures.Signature) -> bool:
+    try:
+        Ed25519PublicKey.from_public_bytes(case.key).verify(case.signature, case.message)
+    except InvalidSignature:
+        return False
+    return True
 
 
-def test_x25519_passes_the_wycheproof_vectors() -> None:
+def test_ed25519_edge_cases_get_the_verdicts_of_rfc_8032() -> None:
+    for cases, verdict in ((signatures.valid(), True), (signatures.invalid(), False)):
+        for case in cases:
+            assert library_verifies(case) is verdict, case.name
+            assert is_signed(case.key, case.message, case.signature) is verdict, case.name
+
+
+def test_a_point_of_small_order_is_refused_although_the_equation_holds() -> None:
+    for case in signatures.of_small_order():
+        assert not is_signed(case.key, case.message, case.signature), case.name
+        is_canonical = edwards.encode(edwards.decode(case.key)) == case.key
+        if is_canonical:  # libraries differ on the other keys
+            assert library_verifies(case), case.name
+
+
+def test_x25519_edge_cases_give_the_secrets_of_rfc_7748() -> None:
     """A low-order key gives a zero shared secret: the library refuses, and so do we."""
-    for number, public, private, shared in wycheproof("x25519"):
-        key, own = unhex(public), X25519PrivateKey.from_private_bytes(unhex(private))
-        nothing = unhex(shared) == bytes(32)
-        assert is_low_order(key) is nothing, number
-        assert is_public_key(key) <= (not nothing), number
-        if not nothing:
-            found = own.exchange(X25519PublicKey.from_public_bytes(key))
-            assert found == unhex(shared), number
-
-
-def test_hkdf_hmac_and_aes_gcm_pass_the_wycheproof_vectors() -> None:
-    for number, ikm, salt, info, okm in wycheproof("hkdf_sha256"):
-        size = len(okm) // 2
-        made = HKDF(SHA256(), size, unhex(salt), unhex(info)).derive(unhex(ikm))
-        assert made.hex() == okm, number
-    for number, key, message, mac, is_good in wycheproof("hmac_sha256"):
-        made = hmac.digest(unhex(key), unhex(message), "sha256")
-        assert (made.hex() == mac) is is_good, number
-    for number, key, nonce, plain, sealed, is_good in wycheproof("aes_128_gcm"):
+    for case in exchanges.cases():
         try:
-            opened = AESGCM(unhex(key)).decrypt(unhex(nonce), unhex(sealed), None).hex()
-        except InvalidTag:
-            opened = None
-        assert (opened == plain) is is_good, number
+            point = X25519PublicKey.from_public_bytes(case.point)
+            shared = hpke.private_key(case.secret).exchange(point)
+        except ValueError:
+            shared = None
+        assert shared == case.shared, case.name
+        assert is_low_order(case.point) is (shared is None), case.name
+        is_canonical = int.from_bytes(case.point, "little") < edwards.P
+        assert is_public_key(case.point) is (is_canonical and shared is not None), case.name
+
+
+def test_hkdf_edge_cases_give_the_outputs_of_rfc_5869() -> None:
+    for name, seed, salt, info, output in symmetric.derivations():
+        assert HKDF(SHA256(), len(output), salt, info).derive(seed) == output, name
+        assert derive(seed, salt, info) == symmetric.hkdf(seed, salt, info, 32), name
+    with pytest.raises(ValueError, match=str(symmetric.MAX_DERIVED_BYTES)):
+        HKDF(SHA256(), symmetric.MAX_DERIVED_BYTES + 1, b"", b"")
+
+
+def test_hmac_edge_cases_give_the_tags_of_rfc_2104_and_no_other_tag_verifies() -> None:
+    for name, key, message, tag in symmetric.macs():
+        assert hmac.digest(key, message, "sha256") == tag, name
+        keyed = HMAC(key, SHA256())
+        keyed.update(message)
+        keyed.copy().verify(tag)
+        for change, modified in symmetric.modified_tags(tag):
+            with suppress(InvalidSignature):
+                keyed.copy().verify(modified)
+                pytest.fail(f"{name}: verified with the tag {change}")
+
+
+def test_a_box_opens_only_with_the_tag_of_sp_800_38d() -> None:
+    private = hpke.private_key(bytes(range(32)))
+    enc, key, nonce = hpke.key_schedule(private.public_key().public_bytes_raw(), b"", b"e" * 32)
+    cases = list(symmetric.encryptions(key, nonce))
+    for name, plain, ciphertext, tag in cases:
+        assert AESGCM(key).encrypt(nonce, plain, None) == ciphertext + tag, name
+        assert hpke.unseal(private, b"", enc + ciphertext + tag) == plain, name
+    case = next(case for case in cases if case.name == "plaintext of 16 bytes")
+    for change, modified in symmetric.modified_tags(case.tag):
+        assert hpke.unseal(private, b"", enc + case.ciphertext + modified) is None, change
 
 
 # ---------------------------------------------------------------------- signatures made to trick
