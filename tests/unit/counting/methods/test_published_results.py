@@ -86,22 +86,21 @@ def test_stv_gives_the_published_result_of_the_party_food_example() -> None:
     assert votes[1] == ("4.00000", "2.00000", "5.00000", "6.00000", "3.00000")
 
 
-def test_a_ward_of_the_western_isles_is_counted_stage_by_stage() -> None:
-    """Na Hearadh agus Ceann a Deas nan Loch, 2012: 3 seats, 802 valid papers.
+def test_a_scottish_ward_is_counted_stage_by_stage() -> None:
+    """An invented ward with 3 seats. Candidates 1 and 3 reach the quota on first preferences.
 
-    C. Macdonald, D J Macrae, P R Mclean, D C Wilson. Elected: Macdonald, Mclean, Macrae.
+    The surplus of 1 passes over 3, at 299/500 = 0.598 a paper. That of 3 moves at 4/205, which
+    the rules cut to 0.01951.
     """
-    published = """155 1  52 12  29 123  17 1234  15 124  8 1243  63 13  27 132  11 1324  74 134
-        22 1342  4 14  2 142  4 1423  7 143  8 1432  9 2  18 21  5 213  8 2134  1 214  1 2143
-        4 23  5 231  2 2314  4 234  3 2341  2 24  1 241  1 2413  5 243  24 3  36 31  6 312
-        4 3124  17 314  2 3142  1 32  3 321  2 3214  1 324  1 3241  48 34  31 341  11 3412
-        8 342  7 3421  5 4  2 41  2 4123  1 413  1 42  1 4213  12 43  5 431  3 4312  1 432"""
-    numbers = published.split()
-    ballots: dict[str, int] = dict(zip(numbers[1::2], map(int, numbers[::2]), strict=True))
+    ballots = {"1": 150, "12": 100, "132": 60, "134": 160, "14": 30, "2": 70}
+    ballots |= {"3": 30, "32": 55, "34": 120, "4": 25}
     _, result = ranked("scottish-stv", "1234", ballots, 3)
-    assert (result.valid, result.figure(result.quota)) == (802, "201.00000")
+    assert (result.valid, result.figure(result.quota)) == (800, "201.00000")
     assert names("1234", result.elected) == "132"
-    assert result.counts == (498, 69, 202, 33)
+    assert result.counts == (500, 70, 205, 25)
+    votes = [tuple(map(result.figure, each.votes)) for each in result.rounds]
+    assert votes[1] == ("201.00000", "165.68000", "205.00000", "138.62000")
+    assert votes[2] == ("201.00000", "166.75305", "201.00000", "140.96120")
     assert [(each.step, each.of) for each in result.rounds] == [
         ("first", -1),
         ("surplus", 0),
