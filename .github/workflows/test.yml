@@ -26,6 +26,10 @@ jobs:
         id: python
         with:
           python-version: ${{ matrix.python }}
+      - name: Put the pinned TypeScript before the runner's own
+        run: |
+          npm install --prefix "$RUNNER_TEMP" typescript@5.9.3
+          echo "$RUNNER_TEMP/node_modules/.bin" >>"$GITHUB_PATH"
       - run: make test
         env:
           PYTHON: ${{ steps.python.outputs.python-path }}

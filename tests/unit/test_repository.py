@@ -1,5 +1,6 @@
 """What the repository tells its host: the workflow, and which files are generated."""
 
+import re
 import shutil
 import subprocess
 import tomllib
@@ -30,6 +31,12 @@ def test_the_workflow_tests_the_oldest_and_the_newest_python():
     environments = [name for name in settings["tool"]["tox"]["env"] if name.startswith("py3.")]
     newest = max(environments).removeprefix("py")
     assert f'python: ["{oldest}", "{newest}"]' in (WORKFLOWS / "test.yml").read_text()
+
+
+def test_the_workflow_pins_the_same_typescript_as_the_gate():
+    installer = (ROOT / "scripts/install-test-tools").read_text()
+    [version] = re.findall(r"typescript=([\d.]+)", installer)
+    assert f"typescript@{version}\n" in (WORKFLOWS / "test.yml").read_text()
 
 
 @needs_checkout
