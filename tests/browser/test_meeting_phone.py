@@ -11,7 +11,7 @@ from playwright.sync_api import Browser, Page, expect
 from quorate_counting import Question
 from quorate_office.meetings import secret
 from support.browsers.booth import WITHOUT_CURVES
-from support.browsers.tweetnacl import needs_library
+from support.browsers.tweetnacl import ADDRESS, needs_library
 from support.nodes.cluster import eventually
 from support.pages import Council, Visitor
 from support.pages.accessibility import barriers
@@ -347,3 +347,28 @@ def test_the_form_for_a_proxy_suggests_members(chromium: Browser, site: Council)
         expect(page.locator(f"#members option[value='{member.name}']")).to_have_count(1)
         assert not desk.complaints
         desk.context.close()
+
+
+@needs_library
+def test_warning_of_a_missing_library_goes_once_it_has_arrived(
+    chromium: Browser, site: Council, tmp_path: Path
+) -> None:
+    meeting, member = Assembly(site), site.someone()
+    charter = site.office(lambda client: secret.prepare(client, tmp_path, meeting.name))
+    meeting.admit(member, site.someone(), site.someone())
+    window = Window(chromium, member.site_url)
+    page = window.page
+    page.add_init_script(WITHOUT_CURVES)
+    follow_link(page, meeting, member, charter.fingerprint.replace("-", ""))
+    page.route(ADDRESS, lambda route: route.abort())
+    page.reload()
+    warning = page.locator(".browser-warning").first
+    expect(warning).to_contain_text("needs an extra file")
+    expect(warning).to_be_visible()
+
+    page.unroute(ADDRESS)
+    vote = meeting.prepare(secret=True)
+    assert site.office(lambda client: secret.open_secret_vote(client, tmp_path, meeting.name, vote))
+    expect(page.get_by_label("Yes")).to_be_visible()
+    expect(warning).to_be_hidden()
+    window.context.close()

@@ -9,6 +9,8 @@ from playwright.sync_api import Browser, Page, expect
 from quorate_office.roll.credentials import Letter
 from quorate_office.roll.links import personal_link
 from quorate_proto.signing.codes import make_code
+from support.browsers.booth import WITHOUT_CURVES
+from support.browsers.tweetnacl import ADDRESS, needs_library
 from support.nodes.cluster import eventually
 from support.pages import Council
 from support.pages.accessibility import barriers
@@ -122,6 +124,25 @@ def test_a_letters_link_fills_the_form_and_the_code_stays_in_the_browser(
     ]
     assert any("signature=" in each for each in everything)
     assert not any(in_clear(voter.code, each) for each in everything)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("has_library", [pytest.param(True, marks=needs_library), False])
+def test_browser_without_the_curves_sends_its_code_only_if_the_library_is_missing(
+    council: Council, chromium: Browser, has_library: bool
+) -> None:
+    voter = council.someone()
+    window = Window(chromium, council.site_urls[0])
+    window.page.add_init_script(WITHOUT_CURVES)
+    if not has_library:
+        window.page.route(ADDRESS, lambda route: route.fulfill(status=404))
+    with window.page.expect_request(ADDRESS):  # before the voter has pressed anything
+        page = window.open(f"/#name={voter.name.replace(' ', '%20')}&code={voter.code}")
+    window.press("form[action='/login'] button")
+    assert page.title().startswith("My elections")
+    is_code_sent = any(in_clear(voter.code, request.post_data or "") for request in window.sent)
+    assert is_code_sent != has_library
+    window.context.close()
 
 
 def test_a_personal_link_opens_the_ballot_however_often_and_even_if_damaged(

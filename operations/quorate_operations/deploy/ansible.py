@@ -35,6 +35,8 @@ _STEPS = {
 """The progress message for what follows each task. Ansible names a task once it has ended."""
 _TASK = re.compile(r"TASK \[(?:quorate : )?(.*)\]")
 _WARNING = re.compile(r'"msg": "(warning: .*?)(\\n|"$)')
+_NO_LIBRARY = "warning: without TweetNaCl.js"
+"""The last line of deploy/fetch-tweetnacl, if it fails."""
 _FAILURE = re.compile(r"(?:fatal|failed): \[.*? => (\{.*)")
 _INVITATION_LINK = re.compile(r"/invitation#[\w-]+")
 _MAX_CAUSE_LENGTH = 1000
@@ -172,6 +174,8 @@ class Tools:
                     self.report(_STEPS[task[1]])
                 if warning := _WARNING.search(line):
                     self.report(warning[1])
+                elif line.startswith(_NO_LIBRARY):
+                    self.report(line.strip())
                 yield line
 
 

@@ -2,6 +2,7 @@
 // Errors are shown here, so that nobody types a code twice. A browser that lacks anything needed for
 // this sends the plain form.
 import { inTurn } from "/booth/api/server_order.js";
+import { createSigner } from "/booth/crypto/ed25519.js";
 import { CodedError } from "/booth/errors.js";
 import { fromBase64, toBase64 } from "/booth/formats/bytes.js";
 import { codeSpellings, deriveLookup, deriveVoterKeys, readCode } from "/booth/voter/codes.js";
@@ -13,6 +14,7 @@ import { canFetch, findServer, moveTo, post, request, servers } from "/looks/ser
 
 const ERROR_KINDS = { 403: "refused", 429: "often" }; // by the answer's status
 const PROMPT_MS = 4000;
+const SEED_BYTES = 32;
 const PAGES = { meeting: "/meeting", next: "/ballot", result: "/result" }; // by the form's field
 const form = document.getElementById("entrance");
 const field = (name) => form.elements.namedItem(name);
@@ -25,6 +27,9 @@ class Failure extends Error {
     this.flaw = kind;
   }
 }
+
+// A browser that needs TweetNaCl loads it now: this server may be gone once the code is typed.
+if (form && isSecureContext) createSigner(crypto.getRandomValues(new Uint8Array(SEED_BYTES))).catch(() => {});
 
 form?.addEventListener("submit", async (event) => {
   if (!canFetch) return;

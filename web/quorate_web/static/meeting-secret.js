@@ -22,10 +22,10 @@ import { resultChecks } from "/looks/meeting-check.js";
 /** Return the steps of a secret vote. Each throws Unavailable if it should be tried again. */
 export async function secretVotes({ member, fingerprint, servers, liveServer, texts, policy }) {
   usePolicy(policy);
-  checkBrowser().catch(() => document.body.classList.add("cannot-seal")); // before any vote opens
   setHedgeDelay(HALL_MS);
   setLanguage(document.documentElement.lang);
   await loadCatalogues();
+  checkBrowser().catch(warnOfBrowser); // before any vote opens
   const votes = new Map();
   let checkedCode = ""; // lookups count as attempts to log in, so a holder's ballots share one
 
@@ -43,6 +43,7 @@ export async function secretVotes({ member, fingerprint, servers, liveServer, te
   async function show(form) {
     try {
       await checkBrowser();
+      document.body.classList.remove("cannot-seal"); // TweetNaCl may have arrived at the second try
       const vote = await open(form.dataset.e);
       const { definition } = vote;
       const cards = new FormData(form).getAll("card").map(Number);
@@ -98,6 +99,13 @@ export async function secretVotes({ member, fingerprint, servers, liveServer, te
 
   const check = resultChecks(member, async (e) => (await open(e)).ballots(member.code));
   return { show, cast, check };
+}
+
+/** Show the page's warning about old browsers, or why a newer one would be needed. */
+function warnOfBrowser(error) {
+  document.body.classList.add("cannot-seal");
+  if (error.code !== "browser-library") return;
+  for (const warning of document.querySelectorAll(".browser-warning")) warning.textContent = errorMessage(error);
 }
 
 /** Replace the server's words above the ballots with the signed ones. Several questions stand in the forms. */

@@ -6,6 +6,7 @@
  */
 
 import { digest, tag } from "../crypto/encoding.js";
+import { LibraryMissing } from "../crypto/tweetnacl.js";
 import { concat, equal, fromBase64, toBase64, toHex, utf8 } from "../formats/bytes.js";
 import { readFingerprint } from "../formats/definition.js";
 import { codeSpellings, deriveLookup, deriveVoterKeys, readCode } from "../voter/codes.js";
@@ -77,7 +78,12 @@ let early = null;
 export async function logInEarly(name, typed) {
   const code = await readCode(typed);
   early = { name, code, answer: authenticate(location.origin, name, code) };
-  await early.answer;
+  try {
+    await early.answer;
+  } catch (error) {
+    if (error instanceof LibraryMissing) early = null; // it may have arrived by the time of `logIn`
+    throw error;
+  }
 }
 
 /**
