@@ -126,6 +126,8 @@ class SealedAdminApi(AuditLogApi, RollApi, AdminApi):
             read_token=read_token,
         )
 
+        # This also checks the weight classes. Callers freeze the roll only afterwards, so an
+        # impossible election is refused while the roll can still change.
         definition = build_definition(written, election_id, trustees, facts)
         # Fail now, before the trustees sign it.
         if needs_format_8(definition.questions):

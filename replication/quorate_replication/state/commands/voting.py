@@ -165,6 +165,7 @@ def _check_timing(
         return Outcome.ELECTION_CLOSED
 
     if election.box.opens_us and not election.has_opened(min(cluster_us, reading_us)):
+        # An early request is not remembered: counting its repeat a moment later harms nobody.
         return Outcome.ELECTION_NOT_OPEN
     return None
 
