@@ -1,6 +1,7 @@
 """The synchronous client, which runs an `AsyncClient` in a private event loop."""
 
 import asyncio
+import inspect
 import os
 import tempfile
 import threading
@@ -52,6 +53,10 @@ def _blocking(method: Callable[Concatenate[AsyncClient, P], Awaitable[T]]) -> _M
     @wraps(method)
     def blocking(self: "Client", /, *args: P.args, **kwargs: P.kwargs) -> T:
         return self._run(method, self._client, *args, **kwargs)
+
+    # From Python 3.14 on, `Mock(spec=Client)` follows `__wrapped__`, and would find a coroutine.
+    del vars(blocking)["__wrapped__"]
+    vars(blocking)["__signature__"] = inspect.signature(method)
 
     return_type: object = method.__annotations__["return"]
     if get_origin(return_type) is Listing:  # awaiting a Listing gives a list

@@ -43,7 +43,7 @@ class StoreApi(ClientBase):
 
     async def commit_records(
         self, request: pb.CommitRecordsRequest
-    ) -> "pb.CommitOutcome.ValueType":
+    ) -> pb.CommitOutcome.ValueType:
         """Apply changes to the store atomically (registrar), and return a `CommitOutcome`.
 
         NotDone means that this call did nothing. An earlier call with the same request id that

@@ -9,6 +9,7 @@ from collections.abc import AsyncIterator, Callable, Iterator
 from datetime import UTC, datetime, timedelta
 from functools import partial
 from typing import Any, get_args, get_origin, get_type_hints
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
@@ -355,3 +356,10 @@ def test_async_client_lists_every_group_of_calls_with_voting_first() -> None:
 def test_no_method_group_hides_a_method_of_another(client: type) -> None:
     names = [name for base in client.__mro__ for name in vars(base) if not name.startswith("__")]
     assert sorted(names) == sorted(set(names))
+
+
+def test_mock_of_the_synchronous_client_has_no_coroutines():
+    """From Python 3.14 on, `Mock` unwraps each method to see whether it is one."""
+    assert not inspect.iscoroutinefunction(inspect.unwrap(Client.cast_ballot))
+    assert not isinstance(Mock(spec=Client).cast_ballot, AsyncMock)
+    assert inspect.signature(Client.cast_ballot) == inspect.signature(AsyncClient.cast_ballot)
