@@ -11,7 +11,9 @@ import pytest
 SLOW_MARKS = ("long", "compose")
 QUICK = "not long and not compose"
 WORKERS = 3  # most tests wait for nodes, so three keep two cores busy
-_SLOW_MODULE = re.compile(r"^pytestmark = .*\bmark\.(long|extended)\b", re.MULTILINE)
+_SLOW_MODULE = re.compile(
+    r"^pytestmark = (.*|\[\n(    .*\n)*    .*)\bmark\.(long|extended)\b", re.MULTILINE
+)
 
 
 def pytest_addoption(parser):
