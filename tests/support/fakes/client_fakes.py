@@ -37,6 +37,8 @@ from support.fakes.fake_roll import FakeRoll, NoMeetings, RollState
 from support.fakes.fake_sealed import FakeSealed, SealedState
 
 A = TypeVar("A")
+# By default, gRPC may give two servers one port, and one would answer for the other.
+OWN_PORT = [("grpc.so_reuseport", 0)]
 
 
 class Fault(Enum):
@@ -132,7 +134,7 @@ class FakeNode(
         self.takes_s = 0.0  # the delay of each answer
         self.given_s: list[float] = []  # the time left to the deadline of each request in `seen`
         self._thaw = threading.Event()
-        self._server = grpc.server(ThreadPoolExecutor(8))
+        self._server = grpc.server(ThreadPoolExecutor(8), options=OWN_PORT)
         auth_pb2_grpc.add_AuthServiceServicer_to_server(self, self._server)
         ballot_pb2_grpc.add_BallotServiceServicer_to_server(self, self._server)
         cluster_pb2_grpc.add_ClusterServiceServicer_to_server(self, self._server)

@@ -31,6 +31,7 @@ from quorate_proto.v1.backup_pb2_grpc import (
     BackupServiceServicer,
     add_BackupServiceServicer_to_server,
 )
+from support.fakes.client_fakes import OWN_PORT
 
 STATE = [b"a state " * 100, b"in two pieces" * 100]
 WHOLE = b"".join(STATE)
@@ -102,7 +103,7 @@ def client_of(monkeypatch: pytest.MonkeyPatch) -> Iterator[Clients]:
     def make(*scripts: Script, timeout_s: float = 20.0, former_ids: tuple[str, ...] = ()) -> Client:
         nodes: list[Node] = []
         for script in scripts:
-            server = grpc.server(ThreadPoolExecutor(4))
+            server = grpc.server(ThreadPoolExecutor(4), options=OWN_PORT)
             add_BackupServiceServicer_to_server(Scripted(script), server)
             port = server.add_insecure_port("127.0.0.1:0")
             server.start()

@@ -28,7 +28,7 @@ from quorate_client.transport.diagnosis import (
     diagnose,
 )
 from quorate_operations.pki.ca import CertificateAuthority, Identity
-from support.fakes.client_fakes import FakeCluster, FakeNode, State
+from support.fakes.client_fakes import OWN_PORT, FakeCluster, FakeNode, State
 
 NOW = datetime.now(UTC)
 AUTHORITY = CertificateAuthority("00", NOW)
@@ -40,7 +40,7 @@ NO_LIMIT_S = 86400.0  # who waits for it fails by the test's own time-out
 @contextmanager
 def listening(identity: Identity | None, *, officers: bool = False) -> Generator[str]:
     """Listen for gRPC as a node of that identity does, or in plaintext; yield the endpoint."""
-    server = grpc.server(ThreadPoolExecutor(1))
+    server = grpc.server(ThreadPoolExecutor(1), options=OWN_PORT)
     if identity is None:
         port = server.add_insecure_port("127.0.0.1:0")
     else:

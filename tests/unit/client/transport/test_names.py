@@ -12,7 +12,7 @@ from quorate_client import AsyncClient, LocalError, Node, NotDone, Profile
 from quorate_node.commands import health
 from quorate_node.services.server import _bind
 from quorate_operations.pki.ca import CertificateAuthority
-from support.fakes.client_fakes import FakeCluster, FakeNode, State
+from support.fakes.client_fakes import OWN_PORT, FakeCluster, FakeNode, State
 from support.nodes.cluster import free_ports
 
 
@@ -107,7 +107,7 @@ async def test_node_listens_on_a_name_that_only_the_system_knows_and_passes_its_
     assert f"{address} does not resolve" in capsys.readouterr().out
 
     names["pi1.local"] = ["127.0.0.1"]
-    server = grpc.aio.server()
+    server = grpc.aio.server(options=OWN_PORT)
     _bind(server, address, None)
     await server.start()
     try:
