@@ -41,9 +41,7 @@ class StoreApi(ClientBase):
         )
         return not response.full
 
-    async def commit_records(
-        self, request: pb.CommitRecordsRequest
-    ) -> pb.CommitOutcome.ValueType:
+    async def commit_records(self, request: pb.CommitRecordsRequest) -> pb.CommitOutcome.ValueType:
         """Apply changes to the store atomically (registrar), and return a `CommitOutcome`.
 
         NotDone means that this call did nothing. An earlier call with the same request id that
