@@ -71,10 +71,11 @@ def test_a_minute_sees_a_dozen_faults_of_different_kinds(seed: int) -> None:
 
 @pytest.mark.parametrize("seed", range(20))
 def test_there_is_calm_before_each_and_each_is_short(seed: int) -> None:
+    kinds = kinds_for(5)
     for planned in schedule(seed, LONG_S, ALL, 5):
         assert planned.pause_s >= 1
         assert planned.seconds <= 4
-        assert planned.target in kinds_for(5)[planned.kind].targets
+        assert planned.target in kinds[planned.kind].targets
 
 
 @pytest.mark.parametrize("seed", range(20))

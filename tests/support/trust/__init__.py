@@ -6,6 +6,7 @@ with the protocol: code is held to them, never they to code.
 
 import json
 import tarfile
+from functools import cache
 from pathlib import Path
 from typing import Any, cast
 
@@ -21,6 +22,7 @@ def record() -> bytes:
     return (_FOLDER / "tiny.qrecord").read_bytes()
 
 
+@cache
 def member(name: str) -> bytes:
     """Return a file of the record."""
     with tarfile.open(_FOLDER / "tiny.qrecord") as record:

@@ -60,6 +60,7 @@ _FOR_VOTERS = re.compile(
 )
 """The places whose texts members read."""
 KEYWORDS = {"_": None, "gettext": None, "ngettext": (1, 2), "lazy": None, "translate": None}
+_KEYWORD_CALL = re.compile(rf"\b({'|'.join(KEYWORDS)})\(")
 _BOOTH_ERROR = re.compile(r'^  "([a-z-]+)":\s*"(.*)",$', re.MULTILINE)
 """A line of errors.js, with a code and its text."""
 _MARKED_IN_SCRIPT = re.compile(r'\b_\(\s*"([^"]+)"')
@@ -263,6 +264,8 @@ def _language_names(catalogues: Mapping[str, Catalog]) -> str:
 
 def _extract(file: Path) -> Iterator[list[str]]:
     """Yield each marked text of a module or template: its singular, and its plural if any."""
+    if file.suffix == ".py" and not _KEYWORD_CALL.search(file.read_text("utf-8")):
+        return  # Most modules mark nothing, and tokenizing them would take seconds.
     marked: list[str | tuple[str | None, ...] | None]
     with file.open("rb") as source:
         if file.suffix == ".py":
