@@ -128,6 +128,11 @@ def go_on(officer: HostedOfficer, since: float) -> None:
     report("the officer goes on", since)
 
 
+def mailed_members(mail_server: MailServer) -> list[str]:
+    """Return the recipients, except of alerts: either desk may report that mail works again."""
+    return [address for address in mail_server.recipients if address != SENDER]
+
+
 def codes_mailed(address: str, *mail_servers: MailServer) -> set[str]:
     mails = (mail for server in mail_servers for mail in server.to(address))
     return {re.findall(r"code=([\w-]+)", text_of(mail))[0] for mail in mails}
@@ -288,20 +293,20 @@ def test_a_mailing_goes_on_when_the_desks_server_dies(
         officer.browser.post("/mail/write", data={"election": "agm", "do": "send", "sure": "yes"})
         assert midway.wait(PATIENCE_S)
         servers["n2"].run(f"systemctl start quorate-desk; {AWAIT_DESK}")
-        assert (officer.desk, second.mails) == ("n1", [])
+        assert (officer.desk, mailed_members(second)) == ("n1", [])
 
         servers.network.destroy(servers.hosts["n1"])
         since = time.monotonic()
         dead.set()
         go_on(officer, since)
-        eventually(lambda: second.mails, "the second desk sends", PATIENCE_S)
+        eventually(lambda: mailed_members(second), "the second desk sends", PATIENCE_S)
         report("mail goes on", since)
         eventually(
             lambda: "The invitations are sent" in officer.open("/mail?election=agm"),
             "all is sent",
             PATIENCE_S,
         )
-        sent = Counter(each for each in first.recipients + second.recipients if each != SENDER)
+        sent = Counter(mailed_members(first) + mailed_members(second))
         lost = next(iter(sent))
         assert "Look in your inbox" in ask_for_link(servers, lost)
         eventually(lambda: second.to(lost), "the link is sent again", PATIENCE_S)
