@@ -115,8 +115,9 @@ def pytest_runtest_makereport(
 
 
 def pytest_runtest_logreport(report: pytest.TestReport) -> None:
-    """Show a worker's failure at once: a run takes long, and one that is killed has no summary."""
-    if report.failed and hasattr(report, "node"):
+    """Show a long run's failure at once: its summary comes late, and never if it is killed."""
+    is_from_worker = hasattr(report, "node")
+    if report.failed and (is_from_worker or "long" in report.keywords):
         ending = report.longreprtext.splitlines()[-FAILURE_LINES:]
         print(f"\nfailed: {report.nodeid}", *ending, sep="\n", flush=True)  # noqa: T201
 
