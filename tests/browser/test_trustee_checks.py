@@ -101,7 +101,8 @@ def page(chromium: Browser) -> Iterator[Page]:
     with chromium.new_page() as page:
         page.route(f"{SITE}/", lambda route: route.fulfill(body="", content_type="text/html"))
         page.goto(f"{SITE}/")
-        page.add_script_tag(content=script.decode())
+        page.add_script_tag(content=script.decode(), type="module")  # as on the trustee's page
+        page.wait_for_function("() => 'openLayer' in globalThis")
         yield page
 
 
