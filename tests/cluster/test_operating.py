@@ -5,6 +5,7 @@ cluster. Members vote through the first of them.
 """
 
 import csv
+import json
 import re
 import shutil
 import time
@@ -43,6 +44,7 @@ pytestmark = [
 
 PLAYBOOK = "ansible-playbook -i hosts.yml deploy/ansible/"
 CURL = f"curl -fsS --cacert {public_ca.ROOTS}"
+ACME_ACCOUNT = "/var/lib/caddy/.local/share/caddy/acme/*/users/*/*.json"
 BACKUPS = "var/lib/quorate-backup/backups"
 FILES = "var/lib/quorate-desk/files"
 AT_DESK = "cd /var/lib/quorate-desk; runuser -u quorate-office -- quorate --cluster cluster"
@@ -188,6 +190,12 @@ def test_two_desks_have_one_key_and_every_server_leads_to_the_first(
         assert officer.desk == "n1"
 
 
+def test_no_renewal_relies_on_the_account_url_that_caddy_stored_first(servers: Servers) -> None:
+    for node in servers.hosts:
+        account = json.loads(servers[node].output(f"cat {ACME_ACCOUNT}"))
+        assert (account["status"], account["location"]) == ("", "")
+
+
 def test_the_packaged_desk_serves_its_guides(officer: HostedOfficer) -> None:
     assert "Hold your first election" in officer.open("/help/guides/first-election.md")
 
@@ -260,6 +268,9 @@ def test_every_server_leads_to_the_portal_on_the_voting_site(servers: Servers) -
 
 def test_the_portal_is_added_while_members_vote(servers: Servers, voters: Voters) -> None:
     """Voters may have to reload a page: a reload of Caddy can fail a TLS handshake."""
+    # Caddy may have stored a URL that is not that of its key's account.
+    wrong_account = {"status": "valid", "location": f"{public_ca.DIRECTORY}/another-account"}
+    servers["n2"].run(f"echo '{json.dumps(wrong_account)}' | tee {ACME_ACCOUNT}")
     servers.type(f"echo '    quorate_portal_domain: {PORTAL}' >>hosts.yml")
     assert f"https://{PORTAL}" in servers.type(f"{PLAYBOOK}install.yml")
     voters.await_ballots()

@@ -11,6 +11,7 @@
 set -eu
 drained=/run/quorate-drained  # the Caddyfile looks for it
 caddy_loaded=/etc/caddy/.quorate-loaded
+caddy_accounts=/var/lib/caddy/.local/share/caddy/acme
 package=/var/lib/dpkg/info/quorate.list
 web=/var/lib/quorate-web
 
@@ -156,9 +157,20 @@ await_https() {
     fail "https://$2 does not answer. Check that the name points at this machine and at no dead one, that ports 80 and 443 are open, and that quorate_site_root names a private root" caddy
 }
 
+# Caddy 2.6 registers an ACME account for each of its first names, all at once, and may store one
+# account's URL with another's key. The CA then refuses every renewal. Without a stored URL, Caddy
+# registers its key again, and the CA answers with that key's account (RFC 8555, section 7.3.1).
+forget_account_urls() {
+    for account in "$caddy_accounts"/*/users/*/*.json; do
+        [ -e "$account" ] || continue
+        runuser -u caddy -- sed -i -E 's/"(status|location)": "[^"]*"/"\1": ""/' "$account"
+    done
+}
+
 publish() {
     seconds=$1
     shift
+    forget_account_urls  # of an earlier release, or an interrupted run
     reload_caddy /etc/caddy/Caddyfile /etc/caddy/quorate-*
     roots=/etc/caddy/quorate-site-root.pem
     grep -qs $roots /etc/caddy/Caddyfile || roots=/etc/ssl/certs/ca-certificates.crt
@@ -167,6 +179,7 @@ publish() {
         ! grep -q :7809 /etc/caddy/Caddyfile || ask "$domain" --cacert $roots ||
             echo "warning: this machine cannot verify the certificate of $domain, so it cannot pass requests to another one. Set quorate_site_root." >&2
     done
+    forget_account_urls
     touch $caddy_loaded
 }
 
