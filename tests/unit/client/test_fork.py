@@ -9,9 +9,11 @@ from quorate_client import UsageError, fork
 from support.fakes.client_fakes import FakeCluster
 
 PROGRAM = """
-import os, sys
+import os, sys, warnings
 from quorate_client import Client, Profile, UsageError
 
+# From 3.12 on, Python itself warns of the mistake that this program makes on purpose.
+warnings.filterwarnings("ignore", "This process .* is multi-threaded", DeprecationWarning)
 profile = Profile.from_endpoints([sys.argv[1]], plaintext=True)
 
 def in_child(get_client):
