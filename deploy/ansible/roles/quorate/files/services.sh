@@ -163,7 +163,7 @@ await_https() {
 forget_account_urls() {
     for account in "$caddy_accounts"/*/users/*/*.json; do
         [ -e "$account" ] || continue
-        runuser -u caddy -- sed -i -E 's/"(status|location)": "[^"]*"/"\1": ""/' "$account"
+        runuser -u caddy -- sed -i -E 's/"(status|location)": "[^"]*"/"\1": ""/g' "$account"
     done
 }
 
