@@ -153,7 +153,9 @@ def set_up(window: Window, desk: Desk, provider: StandIn) -> None:
 def check_the_name(window: Window) -> None:
     window.open("/election?name=council")
     window.press("#attempts a:text('Check the names')")
-    expect(window.page.locator("tbody")).to_contain_text(re.compile("Ada Ash.*Abe Ash"))
+    row = window.page.locator("tbody tr")
+    expect(row.get_by_role("rowheader")).to_have_text("Ada Ash")
+    expect(row.get_by_role("cell").first).to_have_text("Abe Ash ada")
     check(window, "other names")
     window.press("tbody button")
     expect(window.page.locator("main")).to_contain_text("Nobody")
