@@ -169,7 +169,11 @@ async def measure(folder: Path, first_port: int, rounds: int, *, deaths: bool = 
             return load.longest_pause_since(began)
 
         for _ in range(rounds):
-            for name in names:
+            # The leader goes last. Otherwise it might always hand over to the next in line,
+            # and no follower would be measured.
+            leader = await cluster.leader()
+            followers = [name for name in names if name != leader]
+            for name in [*followers, leader]:
                 led = await cluster.leader() == name
                 kind = pauses.leader_restarted if led else pauses.follower_restarted
                 kind.append(await felt(restart(cluster.stop, name)))
