@@ -63,7 +63,7 @@ def desk(council: Council) -> Iterator[str]:
 
 
 @pytest.mark.extended
-@pytest.mark.timeout(1200)  # the longest tour, which shares two cores with three other workers
+@pytest.mark.timeout(600)  # the longest tour
 @pytest.mark.parametrize("locale", LOCALES)
 def test_no_page_of_the_desk_keeps_an_officer_out(
     council: Council, desk: str, chromium: Browser, held: Elections, locale: str
