@@ -144,6 +144,10 @@ class Monitor:
         """Return the troubles of this moment, given the nodes' status if one has answered."""
         return find_troubles(self._gather_facts(nodes), self._sightings.seen)
 
+    def down_nodes(self) -> set[str]:
+        """Return the nodes that answered neither this desk nor their peers in the last round."""
+        return {node.name for node in self._facts.nodes or () if not node.reachable}
+
     def check(self) -> None:
         """Run one round: ask the voting site and the nodes, and note the troubles."""
         self._ask_site()

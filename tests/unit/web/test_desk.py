@@ -9,6 +9,7 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from types import SimpleNamespace
 from typing import cast
+from unittest.mock import AsyncMock
 
 import pytest
 import time_machine
@@ -32,6 +33,7 @@ from quorate_counting.registry import METHODS
 from quorate_counting.rules import Majority
 from quorate_office.election_toml import read_election_file
 from quorate_office.elections.runoff import default_name
+from quorate_office.jobs.continuous_checks import Monitor
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import CodeList
@@ -48,6 +50,7 @@ from quorate_record.trustees.key_recovery import offer_takeover
 from quorate_web.desk import auth
 from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
+from quorate_web.desk.continuous_checks import monitor_of
 from quorate_web.desk.elections import election_form
 from quorate_web.desk.fields import FormError
 from quorate_web.desk.refusals import ACTION_ERRORS, ROLL_ERRORS
@@ -128,6 +131,28 @@ def test_the_first_page_names_a_dead_node_and_says_if_nobody_is_told(desk, clust
     page = desk.get("/").text
     assert "Server n3 does not answer." in page
     assert "Nobody gets an e-mail" in page
+
+
+@pytest.mark.long
+def test_the_first_page_does_not_wait_for_a_node_that_is_known_to_be_down(
+    desk, cluster, monkeypatch
+):
+    cluster.nodes = [NodeStatus(name=name, reachable=True, ready=True) for name in ("n1", "n2")]
+    cluster.nodes.append(NodeStatus(name="n3"))
+    survey_nodes = AsyncMock(wraps=cluster.survey_nodes)
+    monkeypatch.setattr(cluster, "survey_nodes", survey_nodes)
+    monkeypatch.setattr(Monitor, "_ask_nodes", lambda _: list(cluster.nodes))
+    monitor_of(desk.app.state.site).check()
+
+    assert "Server n3 does not answer." in desk.get("/").text
+    survey_nodes.assert_not_awaited()
+
+    # Another node goes missing, and may only be cut off from its peers.
+    cluster.nodes[1:] = [NodeStatus(name="n2"), NodeStatus(name="n3", reachable=True, ready=True)]
+    page = desk.get("/").text
+    assert "Server n2 does not answer." in page
+    assert "Server n3 does not answer." not in page
+    survey_nodes.assert_awaited_once()
 
 
 @pytest.mark.long

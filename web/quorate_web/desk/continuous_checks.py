@@ -7,18 +7,20 @@ from typing import NamedTuple
 from zoneinfo import ZoneInfo
 
 from quorate_client import QuorateError
+from quorate_client.survey import has_ready_majority
 from quorate_office.checks.continuous.commands import Commands, commands_for
 from quorate_office.checks.continuous.troubles import Trouble
 from quorate_office.checks.continuous.wording import Notice, notices
 from quorate_office.jobs.continuous_checks import Installation, Monitor
 from quorate_office.mail.health import MailHealth
+from quorate_proto.v1.cluster_pb2 import NodeStatus
 from quorate_web.desk.hosting.guides import installation_of, quoted_program
 from quorate_web.desk.mail.mail_state import mailer_for
 from quorate_web.desk.request import DeskContext
 from quorate_web.desk.state import DeskSite
 
 STATUS_TIMEOUT_S = 4.0  # enough to ask the others after a node that is cut off
-SURVEY_TIMEOUT_S = 0.5  # a server that is switched off delays the page by this much
+SURVEY_TIMEOUT_S = 0.5  # a server that was just switched off delays the page by this much
 
 
 class _MonitorState:
@@ -51,11 +53,23 @@ async def current_troubles(ctx: DeskContext) -> list[Trouble]:
     """Return the troubles of this moment. Unlike an alert, this does not wait for them to last."""
     nodes = None
     with suppress(QuorateError, TimeoutError):
-        async with asyncio.timeout(STATUS_TIMEOUT_S):
-            status = await ctx.client.cluster_status()
-        survey = await ctx.client.survey_nodes(status, timeout_s=SURVEY_TIMEOUT_S)
-        nodes = survey.nodes
+        nodes = await _ask_nodes(ctx)
     return await asyncio.to_thread(monitor_of(ctx.desk).troubles, nodes)
+
+
+async def _ask_nodes(ctx: DeskContext) -> Sequence[NodeStatus]:
+    """Return the nodes' status, without waiting for those that are known to be down."""
+    async with asyncio.timeout(STATUS_TIMEOUT_S):
+        status = await ctx.client.cluster_status()
+
+    # The monitor asks these in every round, and the status shows when they return.
+    known_down = monitor_of(ctx.desk).down_nodes()
+    not_ready = {node.name for node in status.nodes if not node.ready}
+    if has_ready_majority(status) and not_ready <= known_down:
+        return status.nodes
+
+    survey = await ctx.client.survey_nodes(status, timeout_s=SURVEY_TIMEOUT_S)
+    return survey.nodes
 
 
 class TroubleReport(NamedTuple):
