@@ -6,8 +6,11 @@ The decisions come first, and end with the signatures. The lists and the hashes 
 from collections.abc import Sequence
 from dataclasses import replace
 from datetime import tzinfo
+from functools import cache
 from importlib import resources
 from typing import NamedTuple
+
+import jinja2
 
 from quorate_client.validation import from_microseconds
 from quorate_counting.publishing.corrections import describe_corrections
@@ -168,9 +171,7 @@ def write_minutes(
     if terms.quorum:
         quorum = describe_quorum(terms.quorum, gettext=gettext, weight_unit=terms.weight_unit)
 
-    source = resources.files(__package__ or "").joinpath("minutes.html").read_text("utf-8")
-    template = page_environment().from_string(source)
-    page = template.render(
+    page = _template().render(
         _=gettext,
         agenda=_agenda(minutes, gettext),
         attended=[attendee for attendee in came if not is_guest(attendee.member)],
@@ -213,3 +214,9 @@ def _agenda(minutes: Minutes, gettext: Translate) -> list[_AgendaItem]:
         record = VoteRecord(0, item, label=numbers[item.name])
         items.insert(place - 1, _AgendaItem(record, results=()))
     return items
+
+
+@cache
+def _template() -> jinja2.Template:
+    source = resources.files(__package__ or "").joinpath("minutes.html").read_text("utf-8")
+    return page_environment().from_string(source)
