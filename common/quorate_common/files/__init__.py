@@ -5,6 +5,7 @@
 - `writing`: atomic writes.
 - `staging`: atomic replacement of several files or a folder.
 - `locking`: locks between processes.
+- `pinning`: checks that a path still names the file in use.
 - `cache`: the user's cache.
 
 Only these modules know how files differ on Linux, macOS and Windows. docs/reference/limits.md lists
