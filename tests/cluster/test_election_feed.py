@@ -17,7 +17,7 @@ class Follower(AsyncClient, ElectionFeedApi):
     def node(self, cluster):
         """Return the name of the node that a new call would ask first."""
         health = self._routes.clients().health
-        endpoint = health.best(health.endpoints, 0.0)
+        endpoint = health.best(health.endpoints)
         return next(name for name, at in cluster.endpoints.items() if at == endpoint)
 
 

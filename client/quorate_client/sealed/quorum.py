@@ -75,6 +75,7 @@ class QuorumCall(Generic[Q, A]):
         together, for a cheap read that needs several responses anyway.
         """
         self._deadline = time.monotonic() + timeout_s
+        self._route.start_probes()
         pause_s = FIRST_PAUSE_S
         try:
             while time.monotonic() < self._deadline:
@@ -111,13 +112,11 @@ class QuorumCall(Generic[Q, A]):
     def _order_idle_endpoints(self, configured: Collection[str]) -> list[str]:
         """Return the endpoints without an attempt in flight: the best first, failed ones last."""
         health = self._route.health
-        now = time.monotonic()
         idle = {*configured, *health.endpoints} - set(self._in_flight.values())
-        # `best` takes the first of equals, so this order breaks its ties.
-        remaining = sorted(idle, key=lambda endpoint: (health.has_failed(endpoint), endpoint))
+        remaining = sorted(idle)  # `best` takes the first of equals
         ordered: list[str] = []
         while remaining:
-            endpoint = health.best(remaining, now)
+            endpoint = health.best(remaining)
             remaining.remove(endpoint)
             ordered.append(endpoint)
         return ordered

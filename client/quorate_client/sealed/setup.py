@@ -455,7 +455,7 @@ class SealedAdminApi(AuditLogApi, RollApi, AdminApi):
             left_s = deadline - time.monotonic()
             if left_s <= 0:
                 break
-            endpoint = route.health.best(untried, time.monotonic())
+            endpoint = route.health.best(untried)
             untried.remove(endpoint)
             try:
                 async with route.channels.ready(endpoint) as lease:

@@ -4,7 +4,8 @@ Start with the first two modules, which do the retries and the failover.
 
     call.py           `Call.run` sends one request to node after node, until one responds.
     retry_policy.py   Decides which node is next, how long to wait, and when to give up.
-    streams.py        Failover for streaming calls.
+    streams.py        Carries out the same policy for streaming calls.
+    probes.py         Finds out in the background when a failed node is back.
     fan_out.py        Sends one request to all nodes at once.
     routes.py         The nodes' addresses, kept up to date from their responses.
     channels.py       One gRPC connection for each address.

@@ -11,8 +11,9 @@ import asyncio
 import random
 import re
 import time
-from collections.abc import Awaitable, Callable, Coroutine, Iterator, Mapping
+from collections.abc import Awaitable, Callable, Iterator, Mapping
 from dataclasses import dataclass
+from functools import partial
 from typing import Generic, TypeVar, cast
 
 import grpc
@@ -32,7 +33,7 @@ from quorate_client.errors import (
 from quorate_client.transport.channels import Lease, NotConnected
 from quorate_client.transport.retry_policy import EndpointHealth, GiveUp, RetryPolicy, Try, Wait
 from quorate_client.transport.routes import MEMBERS_KEY, Discovery, Route
-from quorate_client.transport.trace import Trace, begin_trace
+from quorate_client.transport.trace import ANSWERED, Trace, begin_trace, traced_attempt
 
 # Keys of a node's trailing metadata, and the values of the first.
 OUTCOME_KEY = "quorate-outcome"
@@ -135,6 +136,7 @@ class Call:
         )
         trace = begin_trace()
         route.health.hint(*trace.first)
+        route.start_probes()
         attempts = _Attempts[A](route.health, policy, trace, measures_latency=mutates)
 
         try:
@@ -142,16 +144,20 @@ class Call:
                 jitter = random.random()  # noqa: S311 - it spreads retries, it guards nothing
                 match policy.next_step(time.monotonic(), jitter):
                     case Try() as step:
-                        attempt = self._attempt(
-                            route, step, method, request, attempts.mark_connected, if_unsupported
+                        attempt = partial(
+                            self._attempt,
+                            route,
+                            step,
+                            method,
+                            request,
+                            attempts.mark_connected,
+                            if_unsupported,
                         )
                         attempts.start(step.endpoint, attempt)
                     case Wait(seconds):
                         await attempts.wait(seconds)
-                    case GiveUp(reason=reason, misconfigured=True):
-                        raise LocalError(reason)
-                    case GiveUp(reason=reason):
-                        raise NotDone(f"{reason}; try again, or look at the nodes' logs")
+                    case GiveUp() as step:
+                        raise give_up_error(step)
                 for response in attempts.collect_responses():
                     return response  # the first one wins
         except QuorateError as error:
@@ -180,18 +186,15 @@ class Call:
         """Send the request to one node. Return its response or a failure, or raise a rejection."""
         started_at = time.monotonic()
         deadline = started_at + step.timeout_s
-        connect_timeout_s = step.timeout_s / 2  # leave the other half for the request
         try:
-            async with route.channels.ready(step.endpoint, connect_timeout_s) as lease:
+            async with route.channels.ready(step.endpoint, step.connect_timeout_s) as lease:
                 on_connected(step.endpoint)
                 try:
                     response = await _send(lease, route.discovery, method, request, deadline)
                 except aio.AioRpcError as error:
-                    timed_out = error.code() is grpc.StatusCode.DEADLINE_EXCEEDED
-                    if timed_out and lease.answered_at < started_at:
-                        # No other call got a response either, so the node is frozen or cut off.
-                        route.channels.retire(step.endpoint, lease)
-                    return _handle_rpc_error(error, route.discovery, if_unsupported)
+                    if error.code() is grpc.StatusCode.DEADLINE_EXCEEDED:
+                        route.channels.retire_if_silent(step.endpoint, lease, since=started_at)
+                    return handle_rpc_error(error, route.discovery, if_unsupported)
                 lease.answered_at = time.monotonic()
                 return response
         except asyncio.CancelledError:
@@ -199,10 +202,7 @@ class Call:
                 raise
             return Failure(definite=False, reason="the connection was closed")
         except NotConnected as error:
-            # An advertised address may simply not work from here. That is no misconfiguration.
-            diagnosis = error.diagnosis
-            misconfigured = diagnosis.misconfigured and route.discovery.is_configured(step.endpoint)
-            return Failure(definite=True, reason=diagnosis.reason, misconfigured=misconfigured)
+            return handle_not_connected(error, route.discovery, step.endpoint)
 
     def _is_in_doubt(self, error: QuorateError, policy: RetryPolicy) -> bool:
         """Return whether the request may have been applied although it ended in `error`."""
@@ -278,13 +278,40 @@ class Failure:
         diagnosis = error.diagnosis
         return cls(definite=True, reason=diagnosis.reason, misconfigured=diagnosis.misconfigured)
 
+    def report(self, policy: RetryPolicy, endpoint: str) -> None:
+        """Tell the policy that the attempt at `endpoint` has just failed in this way."""
+        policy.failed(
+            endpoint,
+            time.monotonic(),
+            definite=self.definite,
+            reason=self.reason,
+            reached=self.reached,
+            misconfigured=self.misconfigured,
+        )
+
 
 def trailing_metadata(error: aio.AioRpcError) -> Mapping[str, str]:
     """Return the trailing metadata of an error."""
     return {key: str(value) for key, value in error.trailing_metadata() or ()}
 
 
-def _handle_rpc_error(error: aio.AioRpcError, discovery: Discovery, if_unsupported: str) -> Failure:
+def give_up_error(step: GiveUp) -> QuorateError:
+    """Return the error of a call that gives up, if nothing was applied."""
+    if step.misconfigured:
+        return LocalError(step.reason)
+    return NotDone(f"{step.reason}; try again, or look at the nodes' logs")
+
+
+def handle_not_connected(error: NotConnected, discovery: Discovery, endpoint: str) -> Failure:
+    """Return the failure of an attempt that could not connect."""
+    # An advertised address may simply not work from here. That is no misconfiguration.
+    misconfigured = error.diagnosis.misconfigured and discovery.is_configured(endpoint)
+    return Failure(definite=True, reason=error.diagnosis.reason, misconfigured=misconfigured)
+
+
+def handle_rpc_error(
+    error: aio.AioRpcError, discovery: Discovery, if_unsupported: str = ""
+) -> Failure:
     """Learn the nodes and the leader from an error, and then classify it."""
     trailing = trailing_metadata(error)
     discovery.update(trailing.get(MEMBERS_KEY, ""))
@@ -330,6 +357,15 @@ def classify_error(error: aio.AioRpcError, trailing: Mapping[str, str]) -> Failu
 # ---------------------------------------------------------------------- attempts in flight
 
 
+async def _trace_attempt(
+    endpoint: str, attempt: Callable[[], Awaitable[A | Failure]]
+) -> A | Failure:
+    with traced_attempt(endpoint) as traced:
+        result = await attempt()
+        traced.result = result.reason if isinstance(result, Failure) else ANSWERED
+        return result
+
+
 class _Attempts(Generic[A]):
     """The attempts of one request that are in flight, at most one per endpoint.
 
@@ -348,10 +384,10 @@ class _Attempts(Generic[A]):
         self._in_flight: dict[asyncio.Task[A | Failure], tuple[str, float]] = {}
         self._connected_endpoints: set[str] = set()
 
-    def start(self, endpoint: str, attempt: Coroutine[None, None, A | Failure]) -> None:
+    def start(self, endpoint: str, attempt: Callable[[], Awaitable[A | Failure]]) -> None:
         """Run an attempt in a task of its own."""
         self._connected_endpoints.discard(endpoint)
-        task = asyncio.create_task(attempt)
+        task = asyncio.create_task(_trace_attempt(endpoint, attempt))
         self._in_flight[task] = (endpoint, time.monotonic())
 
     def mark_connected(self, endpoint: str) -> None:
@@ -395,14 +431,7 @@ class _Attempts(Generic[A]):
 
     def _record_failure(self, endpoint: str, failure: Failure) -> None:
         self._trace.failed[endpoint] = failure.reason
-        self._policy.failed(
-            endpoint,
-            time.monotonic(),
-            definite=failure.definite,
-            reason=failure.reason,
-            reached=failure.reached,
-            misconfigured=failure.misconfigured,
-        )
+        failure.report(self._policy, endpoint)
 
     def cancel_unsent(self) -> None:
         """Cancel the attempts that are still connecting, so that they fail definitely."""

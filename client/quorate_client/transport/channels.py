@@ -7,6 +7,7 @@ The operating system resolves a host name, again for each new channel. gRPC gets
 """
 
 import asyncio
+import time
 from collections.abc import AsyncGenerator
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
@@ -21,7 +22,7 @@ from quorate_client.transport.tls import Tls
 from quorate_common.address import grpc_target, split_address
 from quorate_common.resolver import PeerName, resolve
 
-FIRST_CONNECT_TIMEOUT_S = 1.0  # doubles after each timeout, for slow networks
+FIRST_CONNECT_TIMEOUT_S = 1.0  # doubles after each timeout, for slow networks, until it connects
 MAX_CONNECT_TIMEOUT_S = 8.0
 FIRST_POLL_S = 0.001  # the pause between two checks of a channel that is connecting
 MAX_POLL_S = 0.02
@@ -125,6 +126,7 @@ class ChannelPool:
         try:
             if lease.channel.get_state() is not grpc.ChannelConnectivity.READY:
                 await self._connect(endpoint, lease, connect_timeout_s, timeout_s)
+            self._connect_timeouts_s.pop(endpoint, None)
             yield lease
         finally:
             lease.users -= 1
@@ -136,8 +138,7 @@ class ChannelPool:
     ) -> None:
         """Wait until a channel is connected. Otherwise retire it, and raise NotConnected."""
         try:
-            async with asyncio.timeout(min(connect_timeout_s, attempt_timeout_s)):
-                await _wait_connected(lease.channel)
+            await _wait_connected(lease.channel, min(connect_timeout_s, attempt_timeout_s))
         except TimeoutError as error:
             self.retire(endpoint, lease)
             self._connect_timeouts_s[endpoint] = min(2 * connect_timeout_s, MAX_CONNECT_TIMEOUT_S)
@@ -157,6 +158,11 @@ class ChannelPool:
         lease.retired = True
         if self._leases.get(endpoint) is lease:
             del self._leases[endpoint]
+
+    def retire_if_silent(self, endpoint: str, lease: Lease, *, since: float) -> None:
+        """Retire a channel after a timeout, unless another call got a response on it meanwhile."""
+        if lease.answered_at < since:  # the node is frozen or cut off
+            self.retire(endpoint, lease)
 
     async def close(self) -> None:
         """Close every channel; calls in flight are cancelled."""
@@ -191,12 +197,13 @@ class ChannelPool:
         return aio.secure_channel(target, self._tls.credentials, options=options)
 
 
-async def _wait_connected(channel: aio.Channel) -> None:
-    """Wait until `channel` is connected. Raises _ConnectFailed at the first failure.
+async def _wait_connected(channel: aio.Channel, timeout_s: float) -> None:
+    """Wait until `channel` is connected. Raises _ConnectFailed at a failure, and TimeoutError.
 
     This polls, because gRPC's `wait_for_state_change` cannot be cancelled, and prints a traceback
     if the state changes after its event loop is closed.
     """
+    deadline = time.monotonic() + timeout_s
     state = channel.get_state(try_to_connect=True)
     pause_s = FIRST_POLL_S
     while state is not grpc.ChannelConnectivity.READY:
@@ -205,6 +212,9 @@ async def _wait_connected(channel: aio.Channel) -> None:
             grpc.ChannelConnectivity.SHUTDOWN,
         ):
             raise _ConnectFailed
+        # The state counts first: gRPC goes on connecting while the event loop does not run.
+        if time.monotonic() >= deadline:
+            raise TimeoutError
         await asyncio.sleep(pause_s)
         pause_s = min(POLL_GROWTH * pause_s, MAX_POLL_S)
         state = channel.get_state(try_to_connect=True)

@@ -1,7 +1,7 @@
 """The retry policy: failover order, hedging, backoff and when to give up.
 
-It is pure. The driver (`call.py`) calls `next_step`, carries the step out and reports each
-attempt's result. Time and jitter are arguments, so a test can replay any run. `EndpointHealth`
+It is pure. A driver (`call.py`, `streams.py`) calls `next_step`, carries the step out and reports
+each attempt's result. Time and jitter are arguments, so a test can replay any run. `EndpointHealth`
 lasts for all calls of a client, and `RetryPolicy` for one. `__init__.py` defines the terms.
 
 Rule 1. No attempt or wait extends beyond the overall deadline.
@@ -15,8 +15,9 @@ Rule 4. A round tries every endpoint once before any twice. An endpoint has at m
         flight.
 Rule 5. The preferred endpoint goes first: the leader that a node hinted at, else the first
         endpoint to respond. It loses the preference when it fails or stays silent.
-Rule 6. An endpoint that failed recently goes last, even the preferred one, because nodes hint at a
-        dead leader for a while. It is never excluded.
+Rule 6. An endpoint that has failed goes last until it has answered, even the preferred one,
+        because nodes hint at a dead leader for a while. It is never excluded. Probes find out when
+        it is back (`probes.py`), so that no call has to.
 Rule 7. After a full round comes an exponential backoff with jitter, of at most MAX_BACKOFF_S. A
         leader election takes a few seconds, so rounds continue until the deadline.
 Rule 8. A failure is definite only if every attempt failed definitely. One attempt that may have
@@ -29,7 +30,6 @@ import math
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-FAILURE_PENALTY_S = 5.0  # how long an endpoint goes last after a failure (rule 6)
 MIN_HEDGE_DELAY_S = 0.3  # a TLS handshake with a busy node takes less
 HEDGE_LATENCY_FACTOR = 4.0  # the hedge delay, as a multiple of the smoothed latency
 SMOOTHING = 1 / 8  # the weight of the newest latency, as in TCP's round-trip time (RFC 6298)
@@ -82,14 +82,18 @@ class EndpointHealth:
 
         `took_s` is the latency, or None if the call may have blocked on something else.
         """
-        self._failed_at.pop(endpoint, None)
+        self.recovered(endpoint)
         if self._preferred is None:
             self._preferred = endpoint
         if took_s is not None:
             self._smoothed_latency_s += SMOOTHING * (took_s - self._smoothed_latency_s)
 
+    def recovered(self, endpoint: str) -> None:
+        """Clear the endpoint's failures, and leave the preference as it is."""
+        self._failed_at.pop(endpoint, None)
+
     def failed(self, endpoint: str, now: float) -> None:
-        """Avoid the endpoint for FAILURE_PENALTY_S."""
+        """Avoid the endpoint until it has answered."""
         self._failed_at[endpoint] = now
         if self._preferred == endpoint:
             self._preferred = None
@@ -98,19 +102,22 @@ class EndpointHealth:
         """Return whether the endpoint has failed since it last responded."""
         return endpoint in self._failed_at
 
-    def best(self, candidates: Sequence[str], now: float) -> str:
+    def failed_before(self, time_s: float) -> list[str]:
+        """Return the current endpoints whose latest failure is older than `time_s`."""
+        return [
+            endpoint
+            for endpoint, failed_at in self._failed_at.items()
+            if failed_at < time_s and endpoint in self.endpoints
+        ]
+
+    def best(self, candidates: Sequence[str]) -> str:
         """Choose by rules 5 and 6 among `candidates` (at least one)."""
 
         def rank(endpoint: str) -> tuple[bool, bool, float]:
-            """Return a key that is smallest for the best endpoint.
-
-            It says whether it failed recently, whether it is not preferred, and when it failed.
-            """
+            """Return a key that is smallest for the best endpoint."""
             is_not_preferred = endpoint != self._preferred
-            failed_at = self._failed_at.get(endpoint, -math.inf)
-            if now - failed_at < FAILURE_PENALTY_S:
-                return True, is_not_preferred, failed_at  # the oldest failure goes first
-            return False, is_not_preferred, 0.0
+            failed_at = self._failed_at.get(endpoint, 0.0)  # the oldest failure goes first
+            return self.has_failed(endpoint), is_not_preferred, failed_at
 
         return min(candidates, key=rank)
 
@@ -121,6 +128,11 @@ class Try:
 
     endpoint: str
     timeout_s: float
+
+    @property
+    def connect_timeout_s(self) -> float:
+        """The time for connecting, which leaves the other half for the request."""
+        return self.timeout_s / 2
 
 
 @dataclass(frozen=True, slots=True)
@@ -212,7 +224,7 @@ class RetryPolicy:
         if not self._untried:
             return self._end_round(now, jitter)
 
-        endpoint = self._health.best(self._untried, now)
+        endpoint = self._health.best(self._untried)
         self._untried.remove(endpoint)
         self._in_flight[endpoint] = now
         return Try(endpoint, min(self._attempt_timeout_s, left_s))
@@ -220,6 +232,8 @@ class RetryPolicy:
     def ended(self, endpoint: str) -> None:
         """Record that the attempt at `endpoint` ended. `failed` includes this."""
         self._in_flight.pop(endpoint, None)
+        if endpoint in self._untried:  # a stream's attempt may be older than its policy
+            self._untried.remove(endpoint)
 
     def failed(  # noqa: PLR0913 - what the driver knows of the attempt
         self,

@@ -19,6 +19,7 @@ from dataclasses import dataclass
 from quorate_client.errors import LocalError
 from quorate_client.profile import OfficerRole, Profile
 from quorate_client.transport.channels import ChannelPool
+from quorate_client.transport.probes import Prober
 from quorate_client.transport.retry_policy import EndpointHealth
 from quorate_client.transport.tls import Tls, load_tls, profiles_by_ca
 from quorate_common.address import parse_address
@@ -111,6 +112,18 @@ class Route:
     health: EndpointHealth
     channels: ChannelPool
     discovery: Discovery
+    prober: Prober | None = None  # a route to a single endpoint needs none
+
+    def start_probes(self) -> None:
+        """Probe the failed endpoints in the background. Every call begins with this."""
+        if self.prober is not None:
+            self.prober.start_due()
+
+    async def close(self) -> None:
+        """End the probes, and close every channel."""
+        if self.prober is not None:
+            await self.prober.close()
+        await self.channels.close()
 
 
 class Routes:
@@ -136,7 +149,8 @@ class Routes:
         health = EndpointHealth(endpoints)
         # A profile without a cluster id was made from addresses that the user typed.
         channels = ChannelPool(tls, typed=not self._profile.cluster_id)
-        route = Route(health, channels, Discovery(endpoints_by_name, health))
+        discovery = Discovery(endpoints_by_name, health)
+        route = Route(health, channels, discovery, Prober(health, channels))
 
         for other_route in (*self._officers.values(), self._clients):  # rule 4
             if other_route is not None:
@@ -191,8 +205,6 @@ class Routes:
 
     async def close(self) -> None:
         """Close every channel."""
-        routes = (self._clients, *self._officers.values(), *self._logins.values())
-        # A set, because a login route may also be the voters' route.
-        pools = {route.channels for route in routes if route is not None}
-        for pool in pools:
-            await pool.close()
+        for route in (self._clients, *self._officers.values(), *self._logins.values()):
+            if route is not None:
+                await route.close()  # a second time does nothing: a login route may be the voters'

@@ -1,30 +1,40 @@
-"""Streaming calls with failover. Unlike `call.py`, they use one node at a time.
+"""Streaming calls with failover, by the same policy as other calls (`retry_policy.py`).
+
+Unlike `call.py`, they are not hedged, and use one node at a time.
 
 `watch` follows a stream of updates. `exchange` sends many items and receives a result for each.
 `download` receives one large response in parts.
 """
 
 import asyncio
+import random
 import time
 from collections.abc import AsyncGenerator, AsyncIterator, Callable, Sequence
 from contextlib import aclosing, suppress
-from typing import Generic, NamedTuple, Protocol, TypeVar
+from typing import Generic, Protocol, TypeVar, cast
 
 from grpc import aio
 
-from quorate_client.errors import LocalError, NotDone, Unknown
+from quorate_client.errors import NotDone, Unknown
 from quorate_client.transport.call import (
     Failure,
-    classify_error,
+    give_up_error,
+    handle_not_connected,
+    handle_rpc_error,
     is_task_cancelled,
-    trailing_metadata,
 )
 from quorate_client.transport.channels import NotConnected
-from quorate_client.transport.retry_policy import TRIES_WITHIN_DEADLINE
+from quorate_client.transport.retry_policy import (
+    TRIES_WITHIN_DEADLINE,
+    GiveUp,
+    RetryPolicy,
+    Try,
+    Wait,
+)
 from quorate_client.transport.routes import Route
+from quorate_client.transport.trace import ANSWERED, traced_attempt
 
 WATCH_IDLE_TIMEOUT_S = 12.0
-WATCH_PAUSE_S = 0.2  # after every node has failed
 FIRST_MESSAGE_TIMEOUT_S = 3.0
 
 Q = TypeVar("Q")  # a request message
@@ -49,23 +59,125 @@ class EndedEarly(Exception):  # noqa: N818 - an outcome, handled here
     """The node ended the stream normally, but responses are missing."""
 
 
-class _Timeouts(NamedTuple):
-    """How long a stream may be silent before its first message, and between later ones."""
+class _AttemptFailed(Exception):  # noqa: N818 - an outcome, handled here
+    """A node's stream failed, and another node may be tried."""
 
-    first_s: float
-    idle_s: float
+    def __init__(self, failure: Failure) -> None:
+        super().__init__(failure.reason)
+        self.failure = failure
 
 
-def _choose_timeouts(idle_s: float, timeout_s: float, *, has_untried: bool) -> _Timeouts:
-    """Return an attempt's timeouts.
+class _Failover:
+    """The attempts of one streaming call. It gives up after `timeout_s` without progress."""
 
-    A node that is cut off accepts a stream, and then waits for a leader. So the first message is
-    due soon while another node has not been tried. Later rounds give a slow node its time.
-    """
-    first_s = idle_s
-    if has_untried:
-        first_s = min(idle_s, FIRST_MESSAGE_TIMEOUT_S, timeout_s / TRIES_WITHIN_DEADLINE)
-    return _Timeouts(first_s, idle_s)
+    def __init__(self, route: Route, *, timeout_s: float, idle_timeout_s: float) -> None:
+        self._route = route
+        self._timeout_s = timeout_s
+        self._idle_timeout_s = idle_timeout_s
+        self._failures: dict[str, Failure] = {}  # the latest of each endpoint
+        self._endpoint = ""  # of the latest attempt
+        self._policy = self._new_policy()
+        route.start_probes()
+
+    def _new_policy(self) -> RetryPolicy:
+        return RetryPolicy(
+            self._route.health,
+            now=time.monotonic(),
+            overall_timeout_s=self._timeout_s,
+            mutates=False,  # `exchange` knows better what was sent
+        )
+
+    def restart_timeout(self) -> None:
+        """Record progress: the timeout and the round begin again."""
+        self._policy = self._new_policy()
+
+    def failed(self, failure: Failure) -> None:
+        """Record why the latest attempt failed. Raises NotDone if every node is too old."""
+        self._failures[self._endpoint] = failure
+        if not failure.unsupported:
+            failure.report(self._policy, self._endpoint)
+            return
+
+        self._policy.ended(self._endpoint)  # a node that is only too old still serves other calls
+        too_old = {endpoint for endpoint, latest in self._failures.items() if latest.unsupported}
+        if too_old.issuperset(self._route.health.endpoints):
+            raise NotDone(f"{self._endpoint}: {failure.reason}")
+
+    async def attempt(self, begin: Callable[[aio.Channel], ResponseStream[A]]) -> AsyncGenerator[A]:
+        """Yield the next node's messages until it ends the stream.
+
+        Raises _AttemptFailed, the cluster's rejection, and LocalError or NotDone to give up.
+        """
+        step = await self._next_try()
+        self._endpoint = step.endpoint
+        with traced_attempt(step.endpoint) as traced:
+            try:
+                async with aclosing(self._read_node(step, begin)) as messages:
+                    async for message in messages:
+                        traced.result = ANSWERED
+                        yield message
+            except _AttemptFailed as error:
+                traced.result = error.failure.reason
+                raise
+
+    async def _read_node(
+        self, step: Try, begin: Callable[[aio.Channel], ResponseStream[A]]
+    ) -> AsyncGenerator[A]:
+        route = self._route
+        endpoint = step.endpoint
+        try:
+            async with route.channels.ready(endpoint, step.connect_timeout_s) as lease:
+                stream = begin(lease.channel)
+                try:
+                    message = await _read(stream, self._first_message_timeout_s())
+                    # Only the first counts: a later message may have waited in a buffer for long.
+                    route.health.answered(endpoint)
+                    while message is not aio.EOF:
+                        lease.answered_at = time.monotonic()
+                        yield cast("A", message)
+                        message = await _read(stream, self._idle_timeout_s)
+                except aio.AioRpcError as error:
+                    failure = handle_rpc_error(error, route.discovery)
+                except EndedEarly:
+                    failure = Failure(definite=True, reason="it ended the call too early")
+                except TimeoutError:
+                    route.channels.retire(endpoint, lease)
+                    failure = Failure(definite=True, reason="it stopped responding")
+                else:
+                    return
+                finally:
+                    stream.cancel()
+        except NotConnected as error:
+            failure = handle_not_connected(error, route.discovery, endpoint)
+        raise _AttemptFailed(failure)
+
+    async def _next_try(self) -> Try:
+        while True:
+            jitter = random.random()  # noqa: S311 - it spreads retries, it guards nothing
+            match self._policy.next_step(time.monotonic(), jitter):
+                case Try() as step:
+                    return step
+                case Wait(seconds):
+                    await asyncio.sleep(seconds)
+                case GiveUp() as step:
+                    raise give_up_error(step)
+
+    def _first_message_timeout_s(self) -> float:
+        """Return how long the latest attempt may be silent before its first message.
+
+        A node that is cut off accepts a stream, and then waits for a leader. So the first message
+        is due soon while another node has not been tried. Later rounds give a slow node its time.
+        """
+        untried = set(self._route.health.endpoints) - {self._endpoint, *self._failures}
+        if not untried:
+            return self._idle_timeout_s
+        share_s = self._timeout_s / TRIES_WITHIN_DEADLINE
+        return min(self._idle_timeout_s, FIRST_MESSAGE_TIMEOUT_S, share_s)
+
+
+async def _read(stream: ResponseStream[A], timeout_s: float) -> A | object:
+    async with asyncio.timeout(timeout_s):
+        return await stream.read()
 
 
 async def watch(
@@ -82,89 +194,20 @@ async def watch(
     Rule 3. It gives up after `timeout_s` without any message. A rejection ends it at once, and
             so does a call that no node knows.
 
-    `begin` starts the call on a channel. Raises the cluster's rejection, LocalError if every
-    endpoint is misconfigured, and NotDone.
+    `begin` starts the call on a channel. Raises the cluster's rejection, LocalError for a
+    misconfiguration, and NotDone.
     """
-    untried = list(route.health.endpoints)
-    last_message_at = time.monotonic()
-    last_failures = dict[str, Failure]()
+    failover = _Failover(route, timeout_s=timeout_s, idle_timeout_s=idle_timeout_s)
     while True:
-        endpoint = route.health.best(untried, time.monotonic())
-        untried.remove(endpoint)
-        # Whether another node is left that has never failed in this call.
-        has_untried = any(other not in last_failures for other in untried)
-        timeouts = _choose_timeouts(idle_timeout_s, timeout_s, has_untried=has_untried)
-        failures: list[Failure] = []
-        async for message in _read_stream(route, endpoint, begin, timeouts, failures):
-            last_message_at = time.monotonic()
-            # After any progress, every other node gets a new chance.
-            untried = [other for other in route.health.endpoints if other != endpoint]
-            yield message
-        if not failures:  # the node has ended the stream
+        try:
+            async with aclosing(failover.attempt(begin)) as messages:
+                async for message in messages:
+                    yield message
+                    failover.restart_timeout()
+        except _AttemptFailed as error:
+            failover.failed(error.failure)
+        else:
             return
-
-        [failure] = failures
-        if not failure.unsupported:  # a node that is only too old still serves other calls
-            route.health.failed(endpoint, time.monotonic())
-        last_failures[endpoint] = failure
-        _raise_if_no_node_can_serve(route.health.endpoints, last_failures, endpoint)
-        if time.monotonic() - last_message_at >= timeout_s:
-            raise NotDone(f"{endpoint}: {failure.reason}; try again, or look at the nodes' logs")
-
-        if not untried:
-            untried = list(route.health.endpoints)
-            await asyncio.sleep(WATCH_PAUSE_S)
-
-
-def _raise_if_no_node_can_serve(
-    endpoints: Sequence[str], last_failures: dict[str, Failure], latest_endpoint: str
-) -> None:
-    """Raise LocalError if every endpoint is misconfigured, and NotDone if every node is too old."""
-    if any(endpoint not in last_failures for endpoint in endpoints):
-        return
-    failures = [last_failures[endpoint] for endpoint in endpoints]
-    message = f"{latest_endpoint}: {last_failures[latest_endpoint].reason}"
-    if all(failure.misconfigured for failure in failures):
-        raise LocalError(message)
-    if all(failure.unsupported for failure in failures):
-        raise NotDone(message)
-
-
-async def _read_stream(
-    route: Route,
-    endpoint: str,
-    begin: Callable[[aio.Channel], ResponseStream[A]],
-    timeouts: _Timeouts,
-    failures: list[Failure],
-) -> AsyncGenerator[A]:
-    """Yield one node's messages.
-
-    A generator cannot return a value, so an abnormal end is appended to `failures`.
-    """
-    try:
-        async with route.channels.ready(endpoint) as lease:
-            stream = begin(lease.channel)
-            read_timeout_s = timeouts.first_s
-            try:
-                while True:
-                    async with asyncio.timeout(read_timeout_s):
-                        message = await stream.read()
-                    read_timeout_s = timeouts.idle_s
-                    if message is aio.EOF:
-                        return
-                    lease.answered_at = time.monotonic()
-                    yield message  # type: ignore[misc] # it is no EOF
-            except aio.AioRpcError as error:
-                failures.append(classify_error(error, trailing_metadata(error)))
-            except EndedEarly:
-                failures.append(Failure(definite=True, reason="it ended the call too early"))
-            except TimeoutError:
-                route.channels.retire(endpoint, lease)
-                failures.append(Failure(definite=True, reason="it stopped responding"))
-            finally:
-                stream.cancel()
-    except NotConnected as error:
-        failures.append(Failure.of(error))
 
 
 MAX_IN_FLIGHT = 1000  # items that are sent and not yet answered
@@ -305,7 +348,6 @@ class _Exchange(Generic[Q, A, R]):
 
 
 DOWNLOAD_IDLE_TIMEOUT_S = 12.0  # longer than a node looks for a leader
-DOWNLOAD_PAUSE_S = 0.5  # after every node has failed
 
 DownloadMethod = Callable[[aio.Channel], aio.UnaryStreamMultiCallable[Q, A]]
 PartHandler = Callable[[A], bool]
@@ -331,73 +373,42 @@ async def download(  # noqa: PLR0913 - a call, and how long it may take
     Rule 2. A node has failed if it breaks off, sends an invalid part, or is silent for
             DOWNLOAD_IDLE_TIMEOUT_S.
     Rule 3. `timeout_s` restarts whenever an attempt gets further than any before.
-    Rule 4. It ends when every endpoint is misconfigured (certificate, older version).
 
-    Raises the cluster's rejection, LocalError by rule 4, and NotDone.
+    Raises the cluster's rejection, LocalError for a misconfiguration, and NotDone.
     """
+    failover = _Failover(route, timeout_s=timeout_s, idle_timeout_s=DOWNLOAD_IDLE_TIMEOUT_S)
     most_parts = 0  # that any attempt has received
-    deadline = time.monotonic() + timeout_s
-    untried = list(route.health.endpoints)
-    misconfigured_endpoints = set[str]()
-    is_first_round = True
     while True:
-        endpoint = route.health.best(untried, time.monotonic())
-        untried.remove(endpoint)
-        has_untried = is_first_round and bool(untried)
-        timeouts = _choose_timeouts(DOWNLOAD_IDLE_TIMEOUT_S, timeout_s, has_untried=has_untried)
-        failure, part_count = await _download_from(
-            route, endpoint, method, request, on_part, timeouts
-        )
+        parts: AsyncGenerator[A] = failover.attempt(lambda channel: method(channel)(request))
+        failure, part_count = await _receive_parts(parts, on_part)
         if failure is None:
-            route.health.answered(endpoint)
             return
 
-        now = time.monotonic()
-        route.health.failed(endpoint, now)
         # If the download resumes, every part is a new one.
         has_progressed = part_count > 0 if resumes else part_count > most_parts
         if has_progressed:
             most_parts = part_count
-            deadline = now + timeout_s
-        if failure.misconfigured:
-            misconfigured_endpoints.add(endpoint)
-        if len(misconfigured_endpoints) == len(route.health.endpoints):
-            raise LocalError(f"{endpoint}: {failure.reason}")
-        if now >= deadline:
-            raise NotDone(f"{endpoint}: {failure.reason}; try again, or look at the nodes' logs")
-
-        if not untried:
-            untried = list(route.health.endpoints)
-            is_first_round = False
-            await asyncio.sleep(DOWNLOAD_PAUSE_S)
+            failover.restart_timeout()
+        failover.failed(failure)
 
 
-async def _download_from(  # noqa: PLR0913, PLR0917 - as `download`
-    route: Route,
-    endpoint: str,
-    method: DownloadMethod[Q, A],
-    request: Q,
-    on_part: PartHandler[A],
-    timeouts: _Timeouts,
+async def _receive_parts(
+    parts: AsyncGenerator[A], on_part: PartHandler[A]
 ) -> tuple[Failure | None, int]:
     """Download from one node. Return the failure, if any, and the number of parts received."""
     part_count = 0
-    failures = list[Failure]()
-    stream: AsyncGenerator[A] = _read_stream(
-        route, endpoint, lambda channel: method(channel)(request), timeouts, failures
-    )
     try:
-        async with aclosing(stream):
-            async for part in stream:
+        async with aclosing(parts):
+            async for part in parts:
                 part_count += 1
                 if on_part(part):
                     return None, part_count
+    except _AttemptFailed as error:
+        return error.failure, part_count
     except InvalidResponse as error:
         return Failure(definite=True, reason=str(error)), part_count
     except asyncio.CancelledError:
         if is_task_cancelled():
             raise
         return Failure(definite=True, reason="the connection was closed"), part_count
-    if failures:
-        return failures[0], part_count
     return Failure(definite=True, reason="it broke off"), part_count

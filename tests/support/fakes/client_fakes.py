@@ -290,7 +290,9 @@ class FakeNode(
     def GetNodeStatus(
         self, request: cluster_pb2.GetNodeStatusRequest, context: grpc.ServicerContext
     ) -> cluster_pb2.GetNodeStatusResponse:
-        return self._answer(request, context, cluster_pb2.GetNodeStatusResponse)
+        status = cluster_pb2.NodeStatus(name=self.name, ready=self.name in self.state.ready)
+        reply = cluster_pb2.GetNodeStatusResponse(node=status)
+        return self._answer(request, context, lambda: reply)
 
     def CreateElection(
         self, request: election_pb2.CreateElectionRequest, context: grpc.ServicerContext

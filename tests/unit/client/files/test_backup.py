@@ -98,7 +98,6 @@ def client_of(monkeypatch: pytest.MonkeyPatch) -> Iterator[Clients]:
     """Return what makes a client of nodes that do as they are told, asked in this order."""
     servers: list[grpc.Server] = []
     monkeypatch.setattr("random.shuffle", list[str])  # which leaves it as it is
-    monkeypatch.setattr(streams, "DOWNLOAD_PAUSE_S", 0.0)
 
     def make(*scripts: Script, timeout_s: float = 20.0, former_ids: tuple[str, ...] = ()) -> Client:
         nodes: list[Node] = []

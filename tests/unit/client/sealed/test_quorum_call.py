@@ -23,7 +23,6 @@ async def test_a_frozen_node_delays_only_the_first_call(monkeypatch):
 
     monkeypatch.setattr(Call, "run", run)
     monkeypatch.setattr(quorum, "HEDGE_DELAY_S", 0.05)
-    monkeypatch.setattr("quorate_client.transport.retry_policy.FAILURE_PENALTY_S", 0)
     for _ in range(2):
         assert await quorum.QuorumCall(route, None, None, lambda at, _: at == "n3:1").run((), 5)
     assert asked == ["n1:1", "n2:1", "n3:1", "n2:1", "n3:1"]

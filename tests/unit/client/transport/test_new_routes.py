@@ -17,9 +17,9 @@ def test_a_new_route_begins_with_the_node_that_has_answered(monkeypatch, name):
         made = routes.Routes(Profile(nodes=nodes, ca=b"ca", officers=officers))
         made.clients().health.answered(f"{name}:1")
         health = made.officers("registrar").health
-        assert health.best(health.endpoints, 0) == f"{name}:2"
+        assert health.best(health.endpoints) == f"{name}:2"
 
         made = routes.Routes(Profile(nodes=nodes, ca=b"ca", officers=officers))
         made.officers("registrar").health.answered(f"{name}:2")
         health = made.clients().health
-        assert health.best(health.endpoints, 0) == f"{name}:1"
+        assert health.best(health.endpoints) == f"{name}:1"

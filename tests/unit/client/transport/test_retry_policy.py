@@ -7,7 +7,6 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from quorate_client.transport.retry_policy import (
-    FAILURE_PENALTY_S,
     FIRST_BACKOFF_S,
     MAX_BACKOFF_S,
     MIN_HEDGE_DELAY_S,
@@ -233,11 +232,13 @@ def test_a_recently_failed_endpoint_is_avoided_by_other_calls_even_if_hinted() -
     assert [fail(failover, 1.0) for _ in NODES][-1] == "n1:1"
 
 
-def test_a_failure_is_forgotten_after_a_while() -> None:
+def test_a_failed_endpoint_stays_last_however_much_time_passes() -> None:
     memory = EndpointHealth(NODES)
     fail(RetryPolicy(memory, now=0.0), 0.0)
-    later = FAILURE_PENALTY_S
-    assert fail(RetryPolicy(memory, now=later), later) == "n1:1"
+    memory.hint("n1:1")
+    a_day_later = 86_400.0
+    failover = RetryPolicy(memory, now=a_day_later)
+    assert [fail(failover, a_day_later) for _ in NODES][-1] == "n1:1"
 
 
 def test_a_failure_is_forgotten_when_the_endpoint_answers() -> None:

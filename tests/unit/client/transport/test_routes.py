@@ -63,10 +63,10 @@ def test_a_leader_is_preferred_at_the_address_that_works() -> None:
     health, discovery = known()
     discovery.update("5 n1=moved:1 n2=b:1 n3=c:1")
     discovery.hint("n3")
-    assert health.best(health.endpoints, now=0.0) == "c:1"
+    assert health.best(health.endpoints) == "c:1"
     health.failed("a:1", now=0.0)
     discovery.hint("n1")
-    assert health.best(health.endpoints, now=9.0) == "moved:1"
+    assert health.best(health.endpoints) == "moved:1"
 
 
 def test_officers_route_needs_officers_endpoints(registrar_profile):

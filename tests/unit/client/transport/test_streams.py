@@ -60,10 +60,10 @@ OLD_NODE = aio.AioRpcError(
 
 def route_to(*endpoints):
     @asynccontextmanager
-    async def lend_channel(_endpoint):
+    async def lend_channel(*_):
         yield Mock()
 
-    return Route(EndpointHealth(endpoints), Mock(ready=lend_channel), None)
+    return Route(EndpointHealth(endpoints), Mock(ready=lend_channel), Mock())
 
 
 def stream_of(*messages):
@@ -74,7 +74,7 @@ def stream_of(*messages):
 @pytest.mark.parametrize(("failure", "error"), [(NOT_A_NODE, LocalError), (OLD_NODE, NotDone)])
 async def test_watch_ends_after_one_round_if_no_node_can_serve_it(failure, error):
     stream = stream_of(failure, failure)
-    with pytest.raises(error, match=r"^n2:1: it does not know this call.*another service$"):
+    with pytest.raises(error, match=r"^n[12]:1: it does not know this call.*another service$"):
         await anext(watch(route_to("n1:1", "n2:1"), lambda _: stream, timeout_s=60))
 
 
@@ -85,9 +85,9 @@ async def test_watch_goes_on_while_the_nodes_fail_for_different_reasons():
 
 
 async def test_exchange_that_a_node_ends_without_all_results_is_unknown():
-    stream = stream_of(["first result"], aio.EOF)
+    stream = stream_of(["first result"], *[aio.EOF] * 50)
     items = Items([1, 1], slice, list, lambda index: b"id %d" % index, repeated=True)
-    results = exchange(route_to("n1:1"), lambda _: lambda: stream, items, timeout_s=0)
+    results = exchange(route_to("n1:1"), lambda _: lambda: stream, items, timeout_s=0.1)
     assert await anext(results) == "first result"
     with pytest.raises(Unknown, match="it ended the call too early") as raised:
         await anext(results)
