@@ -5,7 +5,8 @@ it waiting for ten seconds or more. These rules keep such a name from delaying a
 
 Rule 1: each lookup has a thread of its own. It waits behind no other, and shutdown does not wait.
 Rule 2: the unanswered lookups of one name are limited.
-Rule 3: an answer counts however late it comes, and is used while the name server gives no other.
+Rule 3: an address counts however late it comes, and is kept until another arrives. Even "no such
+name" does not drop it, since the system says that too when only a name server has failed.
 """
 
 import asyncio
@@ -74,7 +75,7 @@ class PeerName:
         self._resolver = resolver
         self._lookups: set[asyncio.Task[None]] = set()
         self.addresses: list[ResolvedAddress] = []
-        """The latest answer. It is empty before the first, and if the name does not exist."""
+        """The latest addresses. It is empty only before the first."""
         self.error: Exception | None = None
         """Why the latest `refresh` brought no answer."""
 
@@ -113,8 +114,5 @@ class PeerName:
         except (OSError, ValueError, RuntimeError) as error:
             # ValueError: the name is malformed. RuntimeError: no thread could be started.
             self.error = error
-            # Only "no such name" is an answer. After other errors the last one stays (rule 3).
-            if isinstance(error, socket.gaierror) and error.errno == socket.EAI_NONAME:
-                self.addresses = []
         else:
             self.error = None

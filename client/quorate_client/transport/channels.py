@@ -8,7 +8,7 @@ The operating system resolves a host name, again for each new channel. gRPC gets
 
 import asyncio
 import time
-from collections.abc import AsyncGenerator
+from collections.abc import AsyncGenerator, Callable
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
 
@@ -17,10 +17,10 @@ from grpc import aio
 
 from quorate_client.errors import closed_error
 from quorate_client.transport.batching import Batcher
-from quorate_client.transport.diagnosis import Diagnosis, diagnose, diagnose_lookup
+from quorate_client.transport.diagnosis import PROBE_TIMEOUT_S, Diagnosis, diagnose, diagnose_lookup
 from quorate_client.transport.tls import Tls
 from quorate_common.address import grpc_target, split_address
-from quorate_common.resolver import PeerName, resolve
+from quorate_common.resolver import PeerName, ResolvedAddress, resolve
 
 FIRST_CONNECT_TIMEOUT_S = 1.0  # doubles after each timeout, for slow networks, until it connects
 MAX_CONNECT_TIMEOUT_S = 8.0
@@ -77,6 +77,7 @@ class Lease:
 
     channel: aio.Channel
     batcher: Batcher
+    addresses: list[ResolvedAddress]  # those that it dials; none if the endpoint is an IP address
     users: int = 0  # the attempts that hold it
     retired: bool = False  # it is lent no more, and closes after its last user
     answered_at: float = 0.0  # when a call was last answered on it, by the monotonic clock
@@ -91,9 +92,13 @@ class ChannelPool:
     """The channels that share one TLS configuration, or None for plaintext.
 
     `typed` means that a user typed the endpoints, so that an unknown host name is their mistake.
+    `node_at` returns the name of the node that should be at an endpoint, if that is known.
     """
 
-    def __init__(self, tls: Tls | None, *, typed: bool) -> None:
+    def __init__(
+        self, tls: Tls | None, *, typed: bool, node_at: Callable[[str], str | None] = lambda _: None
+    ) -> None:
+        self._node_at = node_at
         self._tls = tls
         self._typed = typed
         # Each of these is by endpoint.
@@ -119,7 +124,7 @@ class ChannelPool:
         lease = self._leases.get(endpoint)
         if lease is None:
             channel = self._open(endpoint)
-            lease = Lease(channel, Batcher(channel))
+            lease = Lease(channel, Batcher(channel), self._names[endpoint].addresses)
             self._leases[endpoint] = lease
 
         lease.users += 1
@@ -145,10 +150,30 @@ class ChannelPool:
             raise NotConnected(Diagnosis("no connection in time")) from error
         except _ConnectFailed as error:
             self.retire(endpoint, lease)
-            trust = None if self._tls is None else self._tls.trust
-            addresses = self._names[endpoint].addresses
-            diagnosis = await diagnose(endpoint, trust, typed=self._typed, addresses=addresses)
-            raise NotConnected(diagnosis) from error
+            raise NotConnected(await self._diagnose(endpoint, lease)) from error
+
+    async def _diagnose(self, endpoint: str, lease: Lease) -> Diagnosis:
+        """Return why a channel could not connect."""
+        diagnosis = await diagnose(
+            endpoint,
+            None if self._tls is None else self._tls.trust,
+            typed=self._typed,
+            addresses=lease.addresses,
+            node=self._node_at(endpoint),
+        )
+        name = self._names[endpoint]
+        if not diagnosis.misconfigured or not name.needs_lookup:
+            return diagnosis
+
+        # Any container may take a dead node's address. So the server there says something about
+        # the node only if the name still leads to it.
+        await name.refresh(PROBE_TIMEOUT_S, is_urgent=False)
+        if name.error is not None:
+            host, _ = split_address(endpoint)
+            return diagnose_lookup(host, name.error, typed=False)  # it had an address before
+        if set(name.addresses).isdisjoint(lease.addresses):
+            return Diagnosis("its address has changed")
+        return diagnosis
 
     def retire(self, endpoint: str, lease: Lease) -> None:
         """Drop a channel that may be dead, so that the next attempt reconnects.

@@ -135,6 +135,8 @@ _EXPIRED = 10
 _OTHER_HOST = 62
 _OTHER_ADDRESS = 64
 
+_NODE_URI = "urn:quorate:node:"  # a certificate's name for its node begins with this
+
 
 @dataclass(frozen=True, slots=True)
 class Diagnosis:
@@ -183,17 +185,19 @@ _PLAINTEXT = Diagnosis(
 _NOT_A_NODE = Diagnosis("the server there is not a node; check the port", misconfigured=True)
 
 
-async def diagnose(
+async def diagnose(  # noqa: PLR0913 - options by keyword
     endpoint: str,
     trust: TlsSettings | None,
     *,
     typed: bool,
     handshake_timeout_s: float = PROBE_TIMEOUT_S,
     addresses: Sequence[ResolvedAddress] = (),
+    node: str | None = None,
 ) -> Diagnosis:
     """Return why `endpoint` cannot be connected to. `trust` is None for plaintext.
 
     Its name is looked up unless `addresses` are given. For `typed`, see `diagnose_lookup`.
+    `node` is the name of the node that should be there, if it is known.
     """
     host, port = parse_address(endpoint)
     try:
@@ -204,7 +208,7 @@ async def diagnose(
 
     try:
         async with asyncio.timeout(handshake_timeout_s):
-            diagnosis = await _probe(host, addresses, trust)
+            diagnosis = await _probe(host, addresses, trust, node)
     except TimeoutError:
         return TIMED_OUT
     except ConnectionRefusedError:
@@ -254,7 +258,7 @@ async def _connect(addresses: Sequence[ResolvedAddress]) -> socket.socket:
 
 
 async def _probe(
-    host: str, addresses: Sequence[ResolvedAddress], trust: TlsSettings | None
+    host: str, addresses: Sequence[ResolvedAddress], trust: TlsSettings | None, node: str | None
 ) -> Diagnosis:
     """Diagnose the server by its handshake. Raises OSError."""
     authority = None if trust is None else trust.authority
@@ -265,10 +269,9 @@ async def _probe(
         except ssl.SSLCertVerificationError as error:
             if trust is None:  # plaintext was expected
                 return _ENCRYPTED if probe.negotiated_http2 else _ENCRYPTED_NOT_GRPC
-            expiry_note = ""
-            if error.verify_code == _EXPIRED:
-                expiry_note = await _fetch_expiry_note(host, addresses)
-            return _diagnose_certificate(error.verify_code, host, probe, expiry_note)
+            return await _diagnose_refused_certificate(
+                error.verify_code, host, addresses, probe, node
+            )
         except ssl.SSLError:
             return _diagnose_protocol(probe, trust)
 
@@ -311,15 +314,45 @@ async def _rejects_certificate(
     return True
 
 
-async def _fetch_expiry_note(host: str, addresses: Sequence[ResolvedAddress]) -> str:
-    """Return ", on DATE" for the server's expired certificate; empty if it cannot be read."""
-    with suppress(OSError), await _connect(addresses) as stream:
+async def _fetch_certificate(
+    host: str, addresses: Sequence[ResolvedAddress]
+) -> x509.Certificate | None:
+    """Return the server's certificate, unverified, or None if it cannot be read."""
+    with suppress(OSError, ValueError), await _connect(addresses) as stream:
         probe = TlsProbe(stream, host, None, skip_verification=True)
         await probe.handshake()
         if der := probe.certificate:
-            expiry = x509.load_der_x509_certificate(der).not_valid_after_utc
-            return f", on {expiry:%Y-%m-%d}"
-    return ""
+            return x509.load_der_x509_certificate(der)
+    return None
+
+
+def _node_name(certificate: x509.Certificate) -> str | None:
+    """Return the name of the node that a certificate was issued to, if it is a node's."""
+    with suppress(x509.ExtensionNotFound, ValueError):
+        names = certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
+        for uri in names.get_values_for_type(x509.UniformResourceIdentifier):
+            if uri.startswith(_NODE_URI) and uri.isprintable():
+                return uri.removeprefix(_NODE_URI)
+    return None
+
+
+async def _diagnose_refused_certificate(
+    code: int, host: str, addresses: Sequence[ResolvedAddress], probe: TlsProbe, node: str | None
+) -> Diagnosis:
+    """Explain why the server's certificate was refused, and read it where that says more."""
+    expiry_note = ""
+    if code == _EXPIRED:
+        certificate = await _fetch_certificate(host, addresses)
+        if certificate is not None:
+            expiry_note = f", on {certificate.not_valid_after_utc:%Y-%m-%d}"
+    elif code in {_OTHER_HOST, _OTHER_ADDRESS} and node is not None and probe.negotiated_http2:
+        certificate = await _fetch_certificate(host, addresses)
+        if certificate is None:  # the server has just gone
+            return UNEXPLAINED
+        other_node = _node_name(certificate)
+        if other_node not in {None, node}:
+            return Diagnosis(f"node {other_node} has this address now: {node} is down or has moved")
+    return _diagnose_certificate(code, host, probe, expiry_note)
 
 
 def _diagnose_certificate(code: int, host: str, probe: TlsProbe, expiry_note: str) -> Diagnosis:

@@ -94,6 +94,14 @@ class Discovery:
         """Return a node's endpoint: the profile's, or else the advertised one."""
         return self._configured.get(name) or self._advertised.get(name)
 
+    def node_at(self, endpoint: str) -> str | None:
+        """Return the name of the node that has this endpoint, if it is known."""
+        for name, known_endpoint in (*self._advertised.items(), *self._configured.items()):
+            is_typed = name == known_endpoint
+            if known_endpoint == endpoint and not is_typed:
+                return name
+        return None
+
     def follow(self, other: "Discovery") -> None:
         """Prefer the node that another route prefers, if there is one."""
         for name, endpoint in other._configured.items():  # noqa: SLF001 - the same class
@@ -147,9 +155,9 @@ class Routes:
         endpoints = list(endpoints_by_name.values())
         random.shuffle(endpoints)  # so that not every client begins with the first node
         health = EndpointHealth(endpoints)
-        # A profile without a cluster id was made from addresses that the user typed.
-        channels = ChannelPool(tls, typed=not self._profile.cluster_id)
         discovery = Discovery(endpoints_by_name, health)
+        # A profile without a cluster id was made from addresses that the user typed.
+        channels = ChannelPool(tls, typed=not self._profile.cluster_id, node_at=discovery.node_at)
         route = Route(health, channels, discovery, Prober(health, channels))
 
         for other_route in (*self._officers.values(), self._clients):  # rule 4

@@ -9,6 +9,9 @@ import grpc
 import pytest
 
 from quorate_client import AsyncClient, LocalError, Node, NotDone, Profile
+from quorate_client.transport.channels import NotConnected
+from quorate_client.transport.diagnosis import Diagnosis
+from quorate_client.transport.routes import Routes
 from quorate_node.commands import health
 from quorate_node.services.server import _bind
 from quorate_operations.pki.ca import CertificateAuthority
@@ -74,6 +77,65 @@ async def test_name_is_looked_up_again_after_a_failure(names):
             names["pi1.local"] = ["127.0.0.1"]
             client._timeout_s = 30  # noqa: SLF001
             assert await client.list_elections() == []
+
+
+async def test_last_address_is_used_when_the_name_no_longer_resolves(names):
+    names["pi1.local"] = ["127.0.0.1"]
+    with FakeCluster() as cluster:
+        node = named(cluster.nodes[0], "pi1.local")
+        async with AsyncClient(Profile((node,), lab=True), timeout_s=5) as client:
+            pool = client._routes.clients().channels  # noqa: SLF001
+            async with pool.ready(node.client) as lease:
+                pool.retire(node.client, lease)
+            names.clear()
+            assert await client.list_elections() == []
+
+
+@pytest.mark.parametrize(
+    ("answers", "reason"),
+    [
+        ([], "unknown host pi1.local"),
+        (["127.0.0.2"], "its address has changed"),
+        (["127.0.0.1"], "it does not speak TLS; is it a lab cluster, which needs plaintext?"),
+    ],
+    ids=["name is gone", "name has moved", "name still leads there"],
+)
+async def test_server_at_a_former_address_is_no_misconfiguration(names, answers, reason):
+    names["pi1.local"] = ["127.0.0.1"]
+    authority = CertificateAuthority("00", datetime.now(UTC))
+    with FakeCluster() as strangers:
+        node = named(strangers.nodes[0], "pi1.local")
+        routes = Routes(Profile((node,), ca=authority.identity.certificate))
+        pool = routes.clients().channels
+        look_up = pool._look_up  # noqa: SLF001
+
+        async def look_up_and_change_the_name(*arguments):
+            await look_up(*arguments)
+            names.clear()
+            if answers:
+                names["pi1.local"] = answers
+
+        pool._look_up = look_up_and_change_the_name  # noqa: SLF001
+        with pytest.raises(NotConnected) as raised:
+            async with pool.ready(node.client):
+                pass
+    assert raised.value.diagnosis == Diagnosis(reason, misconfigured=answers == ["127.0.0.1"])
+
+
+async def test_other_node_at_a_dead_nodes_address_needs_no_new_certificate(names):
+    names["pi2.local"] = ["127.0.0.1"]
+    authority = CertificateAuthority("00", datetime.now(UTC))
+    first = FakeNode("n1", State(), authority)
+    dead_node = Node("n2", first.endpoint.replace("127.0.0.1", "pi2.local"))
+    routes = Routes(Profile((dead_node,), ca=authority.identity.certificate))
+    try:
+        with pytest.raises(NotConnected) as raised:
+            async with routes.clients().channels.ready(dead_node.client):
+                pass
+    finally:
+        first.die()
+    reason = "node n1 has this address now: n2 is down or has moved"
+    assert raised.value.diagnosis == Diagnosis(reason, misconfigured=False)
 
 
 async def test_lookup_that_hangs_delays_no_other_node(names):

@@ -6,6 +6,7 @@ import subprocess
 import sys
 import threading
 from collections import Counter
+from unittest.mock import AsyncMock
 
 import pytest
 
@@ -97,10 +98,18 @@ async def test_unanswered_lookups_of_a_name_are_limited_and_a_late_answer_counts
     assert len(lookups) == MAX_LOOKUPS
     lookups[0].set_result(addresses)
     await until(lambda: name.addresses == addresses, "the late answer is kept")
-
-    lookups[1].set_exception(socket.gaierror(socket.EAI_NONAME, "Name or service not known"))
-    await until(lambda: not name.addresses, "a name that is gone leads nowhere")
     await name.close()
+
+
+@pytest.mark.parametrize("code", [socket.EAI_NONAME, socket.EAI_AGAIN, socket.EAI_FAIL])
+async def test_an_address_is_kept_until_another_arrives(code):
+    first = [(socket.AF_INET, ("192.0.2.1", 7000))]
+    second = [(socket.AF_INET, ("192.0.2.2", 7000))]
+    failure = socket.gaierror(code, "the lookup failed")
+    name = PeerName("n2:7000", AsyncMock(side_effect=[first, failure, second]))
+    for expected in [(first, None), (first, failure), (second, None)]:
+        await name.refresh(60, is_urgent=False)
+        assert (name.addresses, name.error) == expected
 
 
 HUNG_PROGRAM = """
