@@ -470,8 +470,7 @@ class AdminApplication:
     # ------------------------------------------------------------------ proposing
 
     def _check_clock(self) -> None:
-        if not self._clock.clock_is_sane():
-            raise NotCommitted("this node cannot trust its clock: ask another node")
+        self._clock.check()
 
     def _supports_actions(self) -> bool:
         """Return whether the cluster's data format has signed actions."""

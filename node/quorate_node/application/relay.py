@@ -25,9 +25,9 @@ from quorate_replication.state.relays import MAX_RELAYS, Relay, is_conflict
 class RelayApplication:
     """Reads and writes relays. Methods raise Refusal and ClusterError."""
 
-    def __init__(self, replica: Replica, clock_is_sane: Callable[[], bool]) -> None:
+    def __init__(self, replica: Replica, check_clock: Callable[[], None]) -> None:
         self._replica = replica
-        self._clock_is_sane = clock_is_sane
+        self._check_clock = check_clock
 
     async def put(self, command: pb.PutRelay, timeout_s: float) -> None:
         """Create, change or delete a relay."""
@@ -77,8 +77,7 @@ class RelayApplication:
         return outcome is Outcome.ACCEPTED
 
     async def _propose(self, command: pb.Command, timeout_s: float) -> Outcome:
-        if not self._clock_is_sane():  # every proposal carries a clock reading
-            raise NotCommitted("this node cannot trust its clock: ask another node")
+        self._check_clock()  # every proposal carries a clock reading
         if self._replica.status.configuration.format < DataFormat.V5:
             raise NotCommitted(
                 "trustees' links need data format 5, which the cluster enables once every node "

@@ -225,7 +225,7 @@ class Application(AdminApplication):
             replica, tokens, clock_us, self._check_clock, course_login=course_login
         )
         self._forms = BallotFormCache(replica)
-        self.relay = RelayApplication(replica, clock.clock_is_sane)
+        self.relay = RelayApplication(replica, self._check_clock)
         self.store = StoreApplication(replica, self._check_clock)
         self.meetings = MeetingApplication(replica, tokens, clock_us, self._check_clock)
         self.signed_roll = SignedRollApplication(replica, tokens, clock_us, self._check_clock)

@@ -110,6 +110,16 @@ class NodeClock:
         """Return whether the machine's clock is close enough to the members' median."""
         return self.peers.clock_is_sane()
 
+    def check(self) -> None:
+        """Raise NotCommitted, with the cause, unless the machine's clock is known to be sane."""
+        if self.clock_is_sane():
+            return
+        if not self.peers.clock_is_known:
+            raise NotCommitted(
+                "this node has not heard from enough other nodes since it started: ask another node"
+            )
+        raise NotCommitted("this node cannot trust its clock: ask another node")
+
     @property
     def wait(self) -> ClockWait | None:
         """The leap that this node does not believe yet."""

@@ -264,7 +264,9 @@ class PeerMonitor:
             peer.status = self._unreachable_status(member, peer.status)
             return peer.status
 
-        if digest_within_s is None:  # computing a digest takes time, which would look like skew
+        # A slow answer would look like skew: one with a digest, or across a pause of this node.
+        is_prompt = after_us - before_us <= 2 * TIMEOUT_S * 1e6
+        if digest_within_s is None and is_prompt:
             midway_us = (before_us + after_us) // 2  # about when the member read its clock
             peer.clock_delta_us = status.clock.ToMicroseconds() - midway_us
             self._cached_verdict = None

@@ -157,6 +157,14 @@ async def test_node_that_distrusts_its_clock_proposes_nothing_for_officers(write
         await write(node, "")
 
 
+async def test_node_that_has_just_started_does_not_blame_its_clock():
+    node = LoneNode()
+    node.clock_is_sane = False
+    node.clock.peers.clock_is_known = False
+    with pytest.raises(NotCommitted, match="has not heard from enough other nodes since it start"):
+        await act_as(node, "")
+
+
 async def test_cluster_clock_is_not_set_back_unless_a_majority_agrees_on_the_time():
     async def disagrees():
         return False

@@ -109,6 +109,22 @@ async def test_a_silent_members_status_still_shows_its_full_disk(free_bytes, is_
     assert [status.HasField("disk") for status in await peers.poll()] == [is_kept] * 2
 
 
+async def test_a_pause_during_a_poll_does_not_look_like_a_skewed_clock(monkeypatch) -> None:
+    now_us = 10**9
+
+    async def answer_and_pause(_peer: str, _question: bytes, _timeout_s: float) -> bytes:
+        nonlocal now_us
+        status = NodeStatus(reachable=True)
+        status.clock.FromMicroseconds(now_us)
+        now_us += 20_000_000
+        return status.SerializeToString()
+
+    monkeypatch.setattr(peers, "uptime_us", lambda: now_us)
+    monitor = PeerMonitor(lambda: OTHERS, answer_and_pause, lambda: now_us, limit_us=2_000_000)
+    await monitor.poll()
+    assert monitor.offset_us == 0
+
+
 class Clocks:
     """Members that tell the time, and nothing else, while they can be reached."""
 
