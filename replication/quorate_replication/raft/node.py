@@ -211,6 +211,7 @@ FOREVER = float("inf")
 MIN_IDLE_S = 0.001
 _ID_BITS = 48
 """The size of the first, random id of forwarded proposals and reads."""
+_PRE_VOTE_MESSAGES = (m.RequestPreVote, m.PreVote)  # they promise nothing
 
 
 class RaftNode:
@@ -408,6 +409,8 @@ class RaftNode:
 
     def received(self, peer: str, message: m.Message) -> None:
         """Act on a peer's message."""
+        if not isinstance(message, _PRE_VOTE_MESSAGES):
+            self._identity.rely_on(peer)
         leadership = self._leadership()
         self._dispatcher.dispatch(peer, message)
         if self._leadership() != leadership:

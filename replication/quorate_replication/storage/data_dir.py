@@ -47,6 +47,14 @@ class MemberFileError(ValueError):
 
 
 @dataclass(frozen=True, slots=True)
+class Predecessor:
+    """The run that a peer's latest start continued, and how much of its log that start had."""
+
+    run: bytes
+    last_index: int
+
+
+@dataclass(frozen=True, slots=True)
 class KnownPeer:
     """A peer's disk, and the latest known start on it."""
 
@@ -57,6 +65,8 @@ class KnownPeer:
     """The random id of that start."""
     answered: bytes = b""
     """Our latest run id that the peer has accepted; empty if unknown."""
+    predecessor: Predecessor | None = None
+    """What the latest start continued, until this member has relied on that start."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -201,16 +211,26 @@ def _parse_known_peer(value: object) -> KnownPeer:
     starts = _parse_count(content["starts"])
     run = _parse_random_id(content["run"])
     answered = _parse_random_id(content["answered"]) if content.get("answered") else b""
-    return KnownPeer(_parse_random_id(content["incarnation"]), starts, run, answered)
+    predecessor = None
+    if stored := content.get("predecessor"):
+        last_index = _parse_count(stored["last_index"])
+        predecessor = Predecessor(_parse_random_id(stored["run"]), last_index)
+    return KnownPeer(_parse_random_id(content["incarnation"]), starts, run, answered, predecessor)
 
 
 def _known_peer_to_json(known: KnownPeer) -> dict[str, object]:
-    return {
+    content: dict[str, object] = {
         "incarnation": known.incarnation.hex(),
         "starts": known.starts,
         "run": known.run.hex(),
         "answered": known.answered.hex(),
     }
+    if predecessor := known.predecessor:  # versions before 0.7 ignore this field
+        content["predecessor"] = {
+            "run": predecessor.run.hex(),
+            "last_index": predecessor.last_index,
+        }
+    return content
 
 
 def _config_to_json(config: ClusterConfig) -> dict[str, object]:
@@ -372,8 +392,8 @@ def outdated_message(path: str) -> str:
     """Return the error for a folder that the peers rejected as an older copy."""
     return (
         f"{path} is an older copy, according to the other members: ballots that were cast since"
-        " could be lost with it. Put the newest folder back. Only if that is lost for good, move"
-        " this one away, and start the node with an empty one and --replace"
+        " could be lost with it. Put the newest folder back. Only if that is lost for good, or is"
+        " this one, move it away, and start the node with an empty one and --replace"
     )
 
 
@@ -395,6 +415,11 @@ def _with_addresses(
         listed_member = listed.get(name) or ClusterMember(name)
         members.append(member.with_defaults(listed_member))
     return replace(config, members=tuple(members))
+
+
+def is_needed_at_start(name: str) -> bool:
+    """Return whether a file of the data folder holds the identity, the log or the snapshot."""
+    return name == MEMBER or _has_log({name})
 
 
 def _has_log(file_names: set[str]) -> bool:

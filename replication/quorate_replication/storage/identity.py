@@ -23,6 +23,9 @@ Rule 5: the log defines the members. Until it holds a configuration, the member 
 only help to find them, because two lists could form two majorities.
 Rule 6: a disk that counts keeps its membership entry. If the log adds its name again, that is for
 another disk: this one was declared lost, and stops even without a new handshake.
+Rule 7: only a leader can tell that a copy of a running disk lacks entries, so other members may
+accept its start. Until they have relied on that start, another one that continues the same run
+with a longer log takes its place. The newest folder thus starts after an older copy was refused.
 """
 
 from dataclasses import replace
@@ -36,6 +39,7 @@ from quorate_replication.storage.data_dir import (
     KnownPeer,
     MemberFile,
     MemberFileError,
+    Predecessor,
     check_version,
     create_member,
     load_member,
@@ -124,6 +128,20 @@ def check_caller(
     if is_removal_certain and knows_all_reasons and not has_new_disk:
         return RejectReason.REMOVED
     return RejectReason.NOT_A_MEMBER
+
+
+def _continued_run(hello: Hello, known: KnownPeer) -> bytes | None:
+    """Return the known run that a new start continues, or None if it is of an older copy."""
+    # A copy that was started often enough has a higher count, but lacks the run that we know.
+    can_compare_runs = known.starts > 0 and len(hello.previous_runs) > 0
+    lacks_known_run = can_compare_runs and known.run not in hello.previous_runs
+    if hello.starts > known.starts and not lacks_known_run:
+        return known.run
+
+    predecessor = known.predecessor  # rule 7
+    if predecessor is None or predecessor.run not in hello.previous_runs:
+        return None
+    return predecessor.run if hello.last_index > predecessor.last_index else None
 
 
 class NodeIdentity:
@@ -351,16 +369,23 @@ class NodeIdentity:
         known = self._member.known[hello.name]
         if hello.starts == known.starts and hello.run == known.run:
             return True  # the same run has connected again
-        if hello.starts <= known.starts:
-            return False
-        # A copy that was started often enough has a higher count, but lacks the run that we know.
-        can_compare_runs = known.starts > 0 and len(hello.previous_runs) > 0
-        if can_compare_runs and known.run not in hello.previous_runs:
+        continued_run = _continued_run(hello, known)
+        if continued_run is None:
             return False
 
-        latest = replace(known, starts=hello.starts, run=hello.run)
+        predecessor = Predecessor(continued_run, hello.last_index) if known.starts else None
+        latest = replace(known, starts=hello.starts, run=hello.run, predecessor=predecessor)
         self._save(self._member.with_peer(hello.name, latest))
         return True
+
+    def rely_on(self, peer: str) -> None:
+        """Note that a peer's latest start has taken part, so none may take its place (rule 7).
+
+        This is saved with the next change, to keep a sync out of an election.
+        """
+        known = self._member.known.get(peer)
+        if known is not None and known.predecessor is not None:
+            self._member = self._member.with_peer(peer, replace(known, predecessor=None))
 
     def _save(self, member: MemberFile) -> None:
         try:

@@ -347,9 +347,9 @@ def started(folder: Path, run: bytes) -> NodeIdentity:
     return own
 
 
-def meet(own: NodeIdentity, caller: NodeIdentity) -> Welcome | Rejected:
+def meet(own: NodeIdentity, caller: NodeIdentity, last_index: int = 0) -> Welcome | Rejected:
     """Let a member greet n1, over the wire, and hear what it answers."""
-    met = decode(encode(caller.hello("n1")))
+    met = decode(encode(replace(caller.hello("n1"), last_index=last_index)))
     assert isinstance(met, Hello)
     answer = greet(own, met)
     if isinstance(answer, Welcome):
@@ -392,6 +392,39 @@ def test_no_node_starts_again_from_a_folder_that_was_rejected_as_an_older_copy(
         with pytest.raises(EngineStartError, match=r"older copy.* newest folder back.*--replace"):
             member(copy, name="n2", replace_disk=replace_flag)
     assert "older copy" in inspect_folder(OsDisk(copy)).problems[0]
+
+
+@pytest.fixture
+def accepted_copy(folder: Path) -> NodeIdentity:
+    """n1, a follower that has accepted a start of n2 from a copy with only 5 entries."""
+    (folder / "n1").mkdir()
+    (folder / "n2").mkdir()
+    bootstrap_marker(folder / "n2", "n2")
+    own = member(folder / "n1")
+    own.record_start(OWN)
+    meet(own, started(folder / "n2", OTHER))
+    shutil.copytree(folder / "n2", folder / "copy")
+    assert isinstance(meet(own, started(folder / "copy", THIRD), last_index=5), Welcome)
+    return own
+
+
+@pytest.mark.usefixtures("accepted_copy")
+def test_the_newest_folder_takes_the_place_of_a_copy_with_a_shorter_log(folder: Path) -> None:
+    restarted = member(folder / "n1")
+    assert isinstance(meet(restarted, started(folder / "n2", NEW), last_index=6), Welcome)
+    copy_again = started(folder / "copy", OWN)
+    assert meet(restarted, copy_again, last_index=5) == Rejected(RejectReason.OTHER_START)
+
+
+def test_a_log_that_is_no_longer_takes_no_other_starts_place(accepted_copy, folder: Path) -> None:
+    answer = meet(accepted_copy, started(folder / "n2", NEW), last_index=5)
+    assert answer == Rejected(RejectReason.OTHER_START)
+
+
+def test_a_start_that_was_relied_on_keeps_its_place(accepted_copy, folder: Path) -> None:
+    accepted_copy.rely_on("n2")
+    answer = meet(accepted_copy, started(folder / "n2", NEW), last_index=6)
+    assert answer == Rejected(RejectReason.OTHER_START)
 
 
 def test_a_member_is_welcome_after_any_number_of_starts_that_reached_nobody(folder: Path) -> None:
