@@ -18,6 +18,7 @@ from threading import Lock
 from typing import NoReturn, Protocol, TypeVar, cast
 
 from quorate_common.data_format import LATEST_FORMAT
+from quorate_common.output_queue import exit_at_once
 from quorate_replication.cluster_config import ClusterConfig
 from quorate_replication.errors import FailStop
 
@@ -232,6 +233,4 @@ def freeze_gc() -> None:
 
 def fail_stop(error: FailStop) -> NoReturn:
     """Exit at once. Acknowledged data is on disk, and the other members continue."""
-    log.critical("this node stops: %s", error)
-    logging.shutdown()
-    os._exit(error.exit_status)
+    exit_at_once(error.exit_status, lambda: log.critical("this node stops: %s", error))

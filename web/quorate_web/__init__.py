@@ -6,3 +6,8 @@ elections, whose files anybody can compare with a hash.
 
 The server keeps no session state, so any web server of a site can answer any request.
 """
+
+import os
+
+# gRPC's own log bypasses `output_queue`, so a stalled reader would block its threads.
+os.environ.setdefault("GRPC_VERBOSITY", "NONE")

@@ -15,6 +15,7 @@ if not LINUX:
 from quorate_client import LocalError, Profile
 from quorate_common.logs import make_formatter
 from quorate_common.memory import reuse_freed_memory
+from quorate_common.output_queue import queue_output
 from quorate_common.process import prepare_process
 from quorate_web.server.settings import Settings, load_settings
 from quorate_web.server.tls_reload import load_certificate
@@ -37,12 +38,18 @@ exit status:
   6   a file, certificate or setting is wrong; the message says which. Starting it again unchanged
       does not help
   75  it can't start yet: its port is in use, or its address not there. Start it again in a moment
+  76  stopped itself because it was stuck for a minute; start it again
 """
 
 
 def main(arguments: list[str] | None = None) -> int:
     """Run `quorate-web`; return its exit status."""
     args = _parser().parse_args(arguments)
+    with queue_output():
+        return _run(args)
+
+
+def _run(args: argparse.Namespace) -> int:
     report: Callable[..., None] = _print_error
     try:
         settings = load_settings(

@@ -37,6 +37,7 @@ from quorate_cli.output.times import format_iso, format_time
 from quorate_cli.output.tolerant_console import TolerantConsole
 from quorate_client import LocalError, Profile, QuorateError, event_loop
 from quorate_client.validation import format_duration, parse_duration
+from quorate_common.output_queue import queue_output
 from quorate_office.sharing import KEY_FILE
 from quorate_operations.backups.archive import Archive
 from quorate_operations.backups.check import check_backups
@@ -173,7 +174,8 @@ def run(  # noqa: PLR0913  one argument per option
     if once:
         _run_once(scheduler, as_json=settings.json)
     else:
-        event_loop.run(_run_until_signal(scheduler, as_json=settings.json))
+        with queue_output():  # a stalled log must not stop the backups
+            event_loop.run(_run_until_signal(scheduler, as_json=settings.json))
 
 
 def _run_once(scheduler: Scheduler, *, as_json: bool) -> None:

@@ -36,6 +36,7 @@ from quorate_cli.output.console import command_line, with_names
 from quorate_cli.output.new_cluster import new_cluster_json, new_cluster_lines
 from quorate_cli.output.supervisor_events import EventPrinter
 from quorate_client import Profile, event_loop
+from quorate_common.output_queue import drain, queue_output
 from quorate_operations.backups.receipt_keys import data_folders, install_keys, lacking_keys
 from quorate_operations.processes.process_table import DESK
 from quorate_operations.provision import Ports, provision
@@ -129,20 +130,22 @@ def up(  # noqa: PLR0913  one argument per option
         _restore_receipt_keys(directory, replace, backups, key)
     elif backups or key:
         raise typer.BadParameter("--backups and --key need --replace")
-    if background:
-        report = _run_in_background(directory, as_json=as_json)
-    else:
-        report = EventPrinter(as_json=as_json, log=directory / UP_LOG)
-    event_loop.run(
-        run_up(
-            directory,
-            report,
-            restart=restart,
-            replace=replace or (),
-            without=without or (),
-            web=web,
+    release_parent = _fork(directory, as_json=as_json) if background else None
+    with queue_output():  # a paused terminal must not keep nodes from being restarted
+        if release_parent is None:
+            report: Callable[[Event], None] = EventPrinter(as_json=as_json, log=directory / UP_LOG)
+        else:
+            report = _detaching_printer(directory, release_parent, as_json=as_json)
+        event_loop.run(
+            run_up(
+                directory,
+                report,
+                restart=restart,
+                replace=replace or (),
+                without=without or (),
+                web=web,
+            )
         )
-    )
 
 
 def _restore_receipt_keys(
@@ -155,8 +158,8 @@ def _restore_receipt_keys(
     console.print_note(*restored_key_lines(nodes_with_keys))
 
 
-def _run_in_background(directory: Path, *, as_json: bool) -> Callable[[Event], None]:
-    """Fork. The child returns its callback for events, and the parent exits.
+def _fork(directory: Path, *, as_json: bool) -> Callable[[], None]:
+    """Fork. The child returns the function that releases the parent, and the parent exits.
 
     The parent waits until the cluster is ready, or until the child has failed.
     """
@@ -166,13 +169,20 @@ def _run_in_background(directory: Path, *, as_json: bool) -> Callable[[Event], N
             stop = command_line("quorate", "down", *with_names([], str(directory)))
             console.print_note(f"further events go to {directory / UP_LOG}; to stop: {stop}")
         raise typer.Exit(fork_result)
-    release_parent = fork_result
+    return fork_result
+
+
+def _detaching_printer(
+    directory: Path, release_parent: Callable[[], None], *, as_json: bool
+) -> Callable[[Event], None]:
+    """Return a callback that prints events, and leaves the terminal once the cluster is ready."""
     printer = EventPrinter(as_json=as_json)
 
     def report(event: Event) -> None:
         nonlocal printer
         printer(event)
         if isinstance(event, Ready):
+            drain()
             release_parent()
             # Standard output is the log file from here on, which a new printer detects.
             printer = EventPrinter(as_json=as_json, log=directory / UP_LOG)

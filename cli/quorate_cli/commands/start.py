@@ -22,6 +22,7 @@ from quorate_cli.output.tolerant_console import TolerantConsole
 from quorate_client import LocalError, Profile
 from quorate_common.address import MAX_PORT
 from quorate_common.browser import open_privately
+from quorate_common.output_queue import queue_output
 from quorate_office.qr_code import qr_lines
 from quorate_operations.backups.target import ENVIRONMENT, Target
 from quorate_operations.lan import LanOptions
@@ -251,12 +252,15 @@ def start(  # noqa: PLR0913, PLR0917 - one for each option
     if folder is None and (settings.cluster or os.environ.get(CLUSTER_VARIABLE)):
         folder = settings.folder()
         Profile.load(folder)  # unlike FOLDER, these must name a cluster that exists
-    run_start(
-        Workspace.at(folder),
-        _Printer(as_json=settings.json, browser=browser),
-        port=port,
-        public_url=public_url,
-        lan=lan_options,
-        off_site=_parse_off_site(off_site),
-        portal=portal,
-    )
+    workspace = Workspace.at(folder)
+    off_site_target = _parse_off_site(off_site)  # it may prompt
+    with queue_output():  # a paused terminal must not keep nodes from being restarted
+        run_start(
+            workspace,
+            _Printer(as_json=settings.json, browser=browser),
+            port=port,
+            public_url=public_url,
+            lan=lan_options,
+            off_site=off_site_target,
+            portal=portal,
+        )

@@ -19,6 +19,8 @@ from quorate_client.files.io import write_file
 from quorate_client.pool import POOL
 from quorate_common.browser import open_privately
 from quorate_common.memory import reuse_freed_memory
+from quorate_common.output_queue import queue_output
+from quorate_common.watchdog import watchdog
 from quorate_web.desk import jobs
 from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
@@ -36,6 +38,11 @@ def main(arguments: list[str] | None = None) -> int:
     """Serve the desk until Ctrl-C; return the exit status."""
     reuse_freed_memory()
     args = _parser().parse_args(arguments)
+    with queue_output():
+        return _run(args)
+
+
+def _run(args: argparse.Namespace) -> int:
     logging.basicConfig(level=logging.WARNING, format="%(levelname)s %(message)s")
     try:
         profile = load_officer_profile(args.cluster)
@@ -93,13 +100,14 @@ def _parser() -> argparse.ArgumentParser:
 
 @asynccontextmanager
 async def _background_tasks(desk: DeskSite, portal: socket.socket | None) -> AsyncGenerator[None]:
-    """Serve any portal, and reload the desk's profile when a renewal changes it."""
+    """Serve any portal, watch the loop, and reload the desk's profile after a renewal."""
     reloading = asyncio.create_task(
         reload_profile(desk.client, desk.settings.cluster, load_officer_profile)
     )
     try:
-        async with serving_portal(desk, portal) if portal else nullcontext():
-            yield
+        with watchdog("the event loop", asyncio.get_running_loop()):
+            async with serving_portal(desk, portal) if portal else nullcontext():
+                yield
     finally:
         reloading.cancel()
 

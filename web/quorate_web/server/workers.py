@@ -1,6 +1,7 @@
 """Worker processes, which accept connections from one listening socket and share nothing else.
 
-Rule 1. Workers are forked before any event loop, thread or gRPC channel exists.
+Rule 1. Workers are forked before any event loop or gRPC channel exists. The only threads are those
+of `output_queue`, which hold no lock that a worker needs.
 Rule 2. A worker that fails is replaced after RESTART_S. The others serve meanwhile.
 Rule 3. Workers stop when their parent has gone, even if it was killed.
 """
@@ -13,6 +14,8 @@ import threading
 import time
 from collections.abc import Callable
 from multiprocessing.process import BaseProcess
+
+from quorate_common import output_queue
 
 log = logging.getLogger(__name__)
 
@@ -49,11 +52,18 @@ def _start(work: Callable[[], None]) -> BaseProcess:
 
 def _work(work: Callable[[], None]) -> None:
     """Set a new worker process up, and run `work` in it."""
+    output_queue.restart_after_fork()
     os.setpgid(0, 0)  # Ctrl-C reaches the parent alone, which passes it on
     threading.Thread(target=_stop_after_parent, daemon=True).start()
     signal.signal(signal.SIGHUP, signal.SIG_IGN)
     signal.pthread_sigmask(signal.SIG_UNBLOCK, _HANDLED)
-    work()
+    try:
+        work()
+    except Exception:
+        log.exception("a worker has failed")
+        raise SystemExit(1) from None
+    finally:
+        output_queue.drain()  # a worker ends without leaving its parent's `queue_output`
 
 
 def _stop_after_parent() -> None:

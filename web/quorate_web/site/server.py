@@ -18,6 +18,7 @@ from starlette.applications import Starlette
 from quorate_client import LocalError
 from quorate_common.connection_limiter import ConnectionLimits
 from quorate_common.logs import once_a_minute
+from quorate_common.watchdog import watched
 from quorate_web.server.admission import AdmissionQueue, Work
 from quorate_web.server.cluster import load_profile, make_client
 from quorate_web.server.cluster_watch import watch_cluster
@@ -152,12 +153,12 @@ def run(settings: Settings) -> None:
     gc.freeze()  # collections skip the imported modules, and workers keep sharing their memory
     gc.set_threshold(GC_THRESHOLD)
     if settings.workers == 1:
-        uvloop.run(serve(settings))
+        uvloop.run(watched(serve(settings)))
         return
     load_certificate(settings)  # a wrong file must end the server, not each worker in turn
     load_profile(settings)
     with open_listener(settings) as listener:
-        run_workers(settings.workers, lambda: uvloop.run(serve(settings, listener)))
+        run_workers(settings.workers, lambda: uvloop.run(watched(serve(settings, listener))))
 
 
 async def serve(settings: Settings, shared: socket.socket | None = None) -> None:

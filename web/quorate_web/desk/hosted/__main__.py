@@ -23,7 +23,9 @@ from quorate_client.pool import POOL
 from quorate_common.address import parse_address
 from quorate_common.memory import reuse_freed_memory
 from quorate_common.messages import message_of
+from quorate_common.output_queue import queue_output
 from quorate_common.process import prepare_process
+from quorate_common.watchdog import watched
 from quorate_office import sharing
 from quorate_office.accounts.address import (
     PORTAL_PATH,
@@ -89,9 +91,10 @@ def main(arguments: list[str] | None = None) -> int:
     args = _parser().parse_args(arguments)
     try:
         options = _check_options(args)
-        _start_logging()
         prepare_process()
-        uvloop.run(_serve(options))
+        with queue_output():
+            _start_logging()
+            uvloop.run(watched(_serve(options)))
     except LocalError as error:
         print(f"error: {error}", file=sys.stderr)  # noqa: T201 - it is for people
         return error.exit_code

@@ -1,0 +1,99 @@
+"""Ends a server whose event loop is stuck, so that its supervisor starts a new one.
+
+A call to a disk has no timeout of its own. The watchdog gives every such wait a limit.
+
+Rule 1: a loop is stuck if it has run none of the watchdog's callbacks for `STUCK_TICKS` ticks.
+Rule 2: ticks are counted, and no clock is read. So a pause or a sleep of the whole process counts
+as one tick, however long it lasts.
+Rule 3: the watchdog itself waits for nothing. It opens no file, not even for a stack's source
+lines, and logs through `output_queue`.
+"""
+
+import asyncio
+import logging
+import sys
+import threading
+import traceback
+from collections.abc import Awaitable, Callable, Generator
+from contextlib import contextmanager, suppress
+from functools import partial
+
+from quorate_common.output_queue import exit_at_once
+
+log = logging.getLogger(__name__)
+
+EXIT_STUCK = 76
+TICK_S = 1.0
+STUCK_TICKS = 60
+
+
+@contextmanager
+def watchdog(
+    name: str, loop: asyncio.AbstractEventLoop, progress: Callable[[], object] = lambda: None
+) -> Generator[None]:
+    """Watch a loop within a block. `name` is for the log, as in "the event loop".
+
+    A change in the value of `progress` also shows that the loop is not stuck. It is for long work
+    that blocks the loop, and is called in the watchdog's thread.
+    """
+    stopped = threading.Event()
+    watch = partial(_watch, name, loop, progress, stopped)
+    thread = threading.Thread(target=watch, name="watchdog", daemon=True)
+    thread.start()
+    try:
+        yield
+    finally:
+        stopped.set()
+        thread.join()  # `progress` may be valid only within the block
+
+
+async def watched(serving: Awaitable[None]) -> None:
+    """Run a server's main coroutine under a watchdog."""
+    with watchdog("the event loop", asyncio.get_running_loop()):
+        await serving
+
+
+def _watch(
+    name: str,
+    loop: asyncio.AbstractEventLoop,
+    progress: Callable[[], object],
+    stopped: threading.Event,
+) -> None:
+    answered = threading.Event()
+    last_progress = progress()
+    silent_ticks = 0
+    while silent_ticks < STUCK_TICKS:
+        with suppress(RuntimeError):  # the loop is closed, and the block is about to end
+            loop.call_soon_threadsafe(answered.set)
+        if stopped.wait(TICK_S):
+            return
+        current_progress = progress()
+        is_alive = answered.is_set() or current_progress != last_progress
+        silent_ticks = 0 if is_alive else silent_ticks + 1
+        last_progress = current_progress
+        answered.clear()
+    exit_at_once(EXIT_STUCK, partial(_report, name))
+
+
+def _report(name: str) -> None:
+    log.error("the stacks of all threads, innermost call last:\n%s", _format_stacks())
+    # This line comes last, because supervisors show a process's last line.
+    log.critical(
+        "this process stops: %s was stuck for %.0f s. Start it again; if this comes back, the"
+        " stacks above show what it waits for, such as a disk",
+        name,
+        STUCK_TICKS * TICK_S,
+    )
+
+
+def _format_stacks() -> str:
+    """Return each thread's calls. They have no values, and so no secrets."""
+    thread_names = {thread.ident: thread.name for thread in threading.enumerate()}
+    lines: list[str] = []
+    for thread_id, innermost in sys._current_frames().items():  # noqa: SLF001 - documented
+        lines.append(f"thread {thread_names.get(thread_id, thread_id)}:")
+        calls = list(traceback.walk_stack(innermost))
+        for frame, line_number in reversed(calls):
+            code = frame.f_code
+            lines.append(f"  {code.co_filename}:{line_number} in {code.co_name}")
+    return "\n".join(lines)
