@@ -18,6 +18,8 @@ if not LINUX:
 with importing():
     import uvloop
 
+    from quorate_common.output_queue import queue_output
+    from quorate_common.watchdog import watched
     from quorate_node.commands import (
         apply,
         contents,
@@ -58,13 +60,15 @@ exit status:
   1   an internal error; report it
   2   wrong usage
   6   a file, certificate or setting is wrong, or the others know this node with another disk (see
-      --replace); the message says which. Starting it again unchanged does not help
+      --replace), or its data was moved while it ran; the message says which. Starting it again
+      unchanged does not help
   72  it was removed from the cluster: don't start it again
   70  stopped itself because its state may be wrong
   74  its disk refused to write or to sync: full, or failing. What it has acknowledged is there;
       make room, or start it with --replace on another disk
   75  it can't start yet: the clock is not set, a port or the data folder is still in use, a name
       or an address is not there. Start it again in a moment, as after 1, 70 and 74
+  76  stopped itself because it was stuck for a minute; start it again
 """
 
 
@@ -92,7 +96,8 @@ def _run(argv: list[str]) -> int:
     """Run the subcommand that the first argument names, or else a node."""
     subcommand = _SUBCOMMANDS.get(argv[0]) if argv else None
     if subcommand is None:
-        return _run_node(argv)
+        with queue_output():
+            return _run_node(argv)
     try:
         return subcommand(argv[1:])
     except SetupError as error:
@@ -117,7 +122,7 @@ def _run_node(argv: list[str]) -> int:
         start_logging(config.log_level, config.log_format, config.name)
         if config.log_format == "json":
             report_error = log.critical
-        uvloop.run(serve(config, replace=args.replace))
+        uvloop.run(watched(serve(config, replace=args.replace)))
     except SetupError as error:
         failed_before_logging = config is None and not args.check
         if failed_before_logging and wants_json(args.config, _settings_from_flags(args)):

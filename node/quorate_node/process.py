@@ -8,7 +8,8 @@ import asyncio
 import logging
 import signal
 import time
-from collections.abc import Coroutine, Sequence
+from collections.abc import Callable, Coroutine, Sequence
+from functools import partial
 
 from quorate_common.process import prepare_process
 from quorate_node.application.voting import Application
@@ -27,12 +28,14 @@ from quorate_node.cluster.peer_rpc import PeerRpc
 from quorate_node.cluster.peers import PeerMonitor, log_format_upgrades
 from quorate_node.cluster.status import StatusReporter
 from quorate_node.config import NodeConfig, lock_data_dir
+from quorate_node.data_folder import DataFolder
 from quorate_node.errors import (
     DiskError,
     RemovedNodeError,
     SetupError,
     TransientSetupError,
     setup_error,
+    setup_errors,
 )
 from quorate_node.monitoring.http import serve_monitoring
 from quorate_node.monitoring.metrics import Metrics
@@ -45,7 +48,7 @@ from quorate_node.sealed.scheduled_backups import ScheduledBackups
 from quorate_node.sealed.service import SealedServices
 from quorate_node.services.server import Servers, check_bindable
 from quorate_node.timers import announce_members, close_on_time, hand_over_if_stuck, next_tick
-from quorate_replication import Replica
+from quorate_replication import Elections, Replica
 from quorate_replication.cluster_config import ClusterMember
 from quorate_replication.errors import (
     DiskFailure,
@@ -113,9 +116,11 @@ async def serve(config: NodeConfig, *, replace: bool = False) -> None:
     options = _raft_options(config, certificates, replace=replace)
     prepare_process()
 
+    data_folder = DataFolder(config.data_dir)
+    data_folder.check_complete(replace=replace)  # before the lock makes a missing folder
     with lock_data_dir(config.data_dir):
         check_bindable(config.listen.peer, "peers")
-        await _Node(config, options, secrets, certificates).run(stop)
+        await _Node(config, options, secrets, certificates, data_folder).run(stop)
     log.info("stopped")
 
 
@@ -128,8 +133,10 @@ class _Node:
         options: RaftOptions,
         secrets: tuple[ClusterSecret, ...],
         certificates: CertificateReloader,
+        data_folder: DataFolder,
     ) -> None:
         self._config = config
+        self._data_folder = data_folder
         self._secrets = secrets
         self._certificates = certificates
         rpc_channel = RpcChannel()
@@ -152,9 +159,7 @@ class _Node:
         self._metrics = Metrics()
         machine = ElectionMachine(on_cast=self._on_cast)
         self._replica = Replica(
-            lambda on_applied: RaftEngine(
-                options, machine, on_applied, rpc=rpc_channel, metrics=self._metrics
-            ),
+            partial(self._create_engine, options, machine, rpc_channel),
             config.name,
             self._clock.batch_reading_us,
             self._metrics,
@@ -182,6 +187,21 @@ class _Node:
             self._metrics.call_observer,
         )
 
+    def _create_engine(
+        self,
+        options: RaftOptions,
+        machine: ElectionMachine,
+        rpc: RpcChannel,
+        on_applied: Callable[[], None],
+    ) -> RaftEngine[Elections]:
+        stop_node = self._data_folder.stop_node
+        with setup_errors(f"cannot use the data folder {options.data}"):
+            engine = RaftEngine(
+                options, machine, on_applied, stop_node, rpc=rpc, metrics=self._metrics
+            )
+        self._data_folder.add_check(engine.disk.check)
+        return engine
+
     def _create_sealed_services(self, rpc: PeerRpc) -> SealedServices:
         config = self._config
         record_store = RecordStore(
@@ -195,7 +215,13 @@ class _Node:
         node_info = NodeInfo(config.name, lambda: self._certificates.current.authorities)
         backups = ScheduledBackups(config.data_dir, config.backup_recipient)
         return SealedServices(
-            self._replica, rpc, record_store, node_info, self._peers.clock_is_sane, backups
+            self._replica,
+            rpc,
+            record_store,
+            node_info,
+            self._peers.clock_is_sane,
+            backups,
+            self._data_folder,
         )
 
     def _connect_reporter(self) -> None:
@@ -232,7 +258,7 @@ class _Node:
     def _open_sealed_services(self) -> None:
         """Load the receipt key and the signed log, and add the key to this node's status."""
         data_dir = self._config.data_dir
-        self._sealed.open(data_dir)
+        self._sealed.open()
         receipt_key = self._sealed.receipts.public_key
         self._reporter.receipt_key = receipt_key
         self._reporter.receipt_key_exported = lambda: was_exported(data_dir, receipt_key)
@@ -246,6 +272,7 @@ class _Node:
         tokens = self._tokens
         results = self._application.results
         return [
+            self._data_folder.watch(),
             announce_members(replica, peers),
             init_creators(replica, voters_create=config.voters_create),
             publish_own_addresses(replica, own_member(config)),

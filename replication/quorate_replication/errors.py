@@ -7,6 +7,7 @@ ClusterError             one call failed
 
 FailStop                 the node must exit at once; the others continue without it
 ├── DiskFailure          a write or sync failed
+├── DataDisplaced        its folder or a file was moved, deleted or replaced
 ├── ResourceExhausted    no file descriptor or memory is left for the write-ahead log
 ├── RejectedByCluster    peers know it with another disk, or use a newer format
 └── Removed              it is no longer a member
@@ -16,6 +17,8 @@ EngineStartError         the node cannot start; nothing was changed
 """
 
 import errno
+
+from quorate_common.files.pinning import DisplacedError
 
 _EXHAUSTION_ERRNOS = {errno.EMFILE, errno.ENFILE, errno.ENOMEM, errno.ENOBUFS}
 
@@ -51,6 +54,22 @@ class DiskFailure(FailStop):
 
     exit_status = 74
     """sysexits: EX_IOERR."""
+
+
+class DataDisplaced(FailStop):
+    """The next start would not find what this node writes. `path` is where it would look."""
+
+    exit_status = 6
+    """`quorate-node`'s status for a problem that needs an operator."""
+
+    def __init__(self, error: DisplacedError) -> None:
+        super().__init__(
+            f"{error.path} {error.what_happened} while the node ran, so a restart would not find"
+            " new ballots. Put the node's data back, or start the node where it now is. A copy"
+            " made while the node ran may lack the last ballots: if the original still exists,"
+            " use that. Stop a node before you move its files"
+        )
+        self.path = error.path
 
 
 class ResourceExhausted(FailStop):
@@ -94,6 +113,8 @@ def is_resource_exhaustion(error: BaseException | None) -> bool:
 
 def disk_failure(action: str, path: object, error: OSError) -> FailStop:
     """Return the fail-stop error for a failed write or sync."""
+    if isinstance(error, DisplacedError):
+        return DataDisplaced(error)
     error_class = ResourceExhausted if is_resource_exhaustion(error) else DiskFailure
     return error_class(describe_disk_error(action, path, error))
 

@@ -10,6 +10,7 @@ from pathlib import Path
 from quorate_node.cluster.bootstrap import listed_members
 from quorate_node.commands import receipt_keys, streams
 from quorate_node.config import NodeConfig, load_config, lock_data_dir
+from quorate_node.data_folder import DataFolder
 from quorate_node.errors import SetupError
 from quorate_node.process import check_setup
 from quorate_replication.errors import EngineStartError
@@ -46,6 +47,7 @@ def main(arguments: list[str]) -> int:
     key = receipt_keys.read_piped_key() if args.with_receipt_key else None
     with lock_data_dir(config.data_dir):
         _mark_as_replacement(config)
+        DataFolder(config.data_dir).remove_note()
         if key is not None:
             message = receipt_keys.import_key(config.data_dir, key)
             streams.print_result(f"{config.name}: {message}\n")

@@ -517,7 +517,7 @@ class AttestationService:
         while not signed_log.has_begun:
             with suppress(ClusterError):
                 in_progress = await self._replica.read_latest(_elections_in_progress, TIMEOUT_S)
-                await asyncio.to_thread(signed_log.begin, in_progress)
+                await self._receipts.begin(in_progress)
             await asyncio.sleep(RETRY_S)
 
     async def _run_attester(self, attester: ElectionAttester) -> None:

@@ -44,14 +44,21 @@ def receipts_dir(data_dir: Path) -> Path:
 
 def load_or_create_key(data_dir: Path) -> Ed25519PrivateKey:
     """Return the node's key, generating it on the first start. Raises SetupError."""
-    disk = OsDisk(receipts_dir(data_dir))
-    try:
-        if NAME not in disk.names():
+    folder = receipts_dir(data_dir)
+    with setup_errors(f"cannot use {folder / NAME}"):
+        if NAME not in OsDisk(folder).names():
             save_key(data_dir, Ed25519PrivateKey.generate())
             log.info(
                 "this node has a new receipt key: keep a copy in case its disk is lost"
                 " (quorate backups run, or quorate node export-receipt-key)"
             )
+    return load_key(data_dir)
+
+
+def load_key(data_dir: Path) -> Ed25519PrivateKey:
+    """Return the key of a node that has started. Raises SetupError."""
+    disk = OsDisk(data_dir / FOLDER)
+    try:
         return from_pem(read_whole(disk, NAME, MAX_KEY_BYTES), None, f"{disk.path}/{NAME}")
     except (OSError, ValueError) as error:
         raise setup_error(f"cannot use {disk.path}/{NAME}: {error}", error) from None

@@ -26,7 +26,7 @@ from functools import lru_cache, partial
 from itertools import islice
 from queue import SimpleQueue
 from threading import Thread
-from typing import Generic, NamedTuple, TypeVar
+from typing import Generic, NamedTuple, NoReturn, TypeVar
 
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
@@ -41,7 +41,7 @@ from quorate_record.formats.ballots import Proof, Receipt, receipt_tree
 from quorate_record.formats.definition import HASH_BYTES, PUBLIC_KEY_BYTES, Definition
 from quorate_record.formats.signed_messages import Signed
 from quorate_replication import ClusterError, Elections, Replica
-from quorate_replication.errors import disk_failure
+from quorate_replication.errors import FailStop, disk_failure
 from quorate_replication.runtime import fail_stop, post, set_exception, set_result
 from quorate_replication.state.ballot_box.sealed import AcceptedBallot, CastBatch
 from quorate_replication.state.commands.sealed_ballots import stored_ballot
@@ -226,8 +226,13 @@ class ReceiptSigner:
     signed_log: SignedLog
     _key: Ed25519PrivateKey
 
-    def __init__(self, replica: Replica) -> None:
+    def __init__(
+        self, replica: Replica, stop_node: Callable[[FailStop], NoReturn] = fail_stop
+    ) -> None:
         self._replica = replica
+        self._stop_node = stop_node
+        self.check_files: Callable[[], None] = lambda: None
+        """Raises OSError if the key or the signed log has left its path."""
         self.public_key = b""
         """The public half of this node's receipt key. It is empty until `open` is called."""
         self.statement_keys = dict[bytes, Ed25519PrivateKey]()
@@ -291,7 +296,8 @@ class ReceiptSigner:
         if not valid_ballots or not self.public_key:  # there is no key before `open`
             return None
         election_hash = valid_ballots[0].election
-        is_logged = _run_or_stop(partial(self.signed_log.try_append, election_hash, valid_ballots))
+        append = partial(self.signed_log.try_append, election_hash, valid_ballots)
+        is_logged = self._run_or_stop(append)
         if not is_logged:
             return None
         tree = ReceiptTree(definition, valid_ballots)
@@ -335,6 +341,10 @@ class ReceiptSigner:
                 for election_hash in {cast.election for cast in ballots}:
                     with suppress(LookupError, ClusterError):
                         await self.definition(election_hash)
+
+    async def begin(self, in_progress: Iterable[bytes]) -> None:
+        """Begin a new signed log; see `SignedLog.begin`."""
+        await self._run_on_disk(partial(self.signed_log.begin, in_progress))
 
     async def seal(self, election_hash: bytes, count: int, board: Iterator[AcceptedBallot]) -> None:
         """Log the `count` ballots of the board, then seal the election's log (rule 3)."""
@@ -425,7 +435,16 @@ class ReceiptSigner:
     async def _run_on_disk(self, work: Callable[[], T]) -> T:
         """Run `work` on the signed log in the worker thread, and stop the process if it fails."""
         # The worker thread does the stopping, since the caller may have been cancelled.
-        return await self._worker.do(partial(_run_or_stop, work))
+        return await self._worker.do(partial(self._run_or_stop, work))
+
+    def _run_or_stop(self, work: Callable[[], T]) -> T:
+        """Run a write to the signed log, and stop the process if it fails."""
+        try:
+            result = work()
+            self.check_files()  # what was logged earlier is signed again without a sync
+        except OSError as error:
+            self._stop_node(disk_failure("write down what this node signs in", FOLDER, error))
+        return result
 
 
 def _read_stored_ballots(
@@ -444,14 +463,6 @@ def _read_stored_ballots(
 def _read_deleted_hashes(state: Elections) -> set[bytes]:
     """Return the hashes of the sealed elections whose ballots were deleted."""
     return {election.box.e for election in state.all_sealed() if election.deletion is not None}
-
-
-def _run_or_stop(work: Callable[[], T]) -> T:
-    """Run a write to the signed log, and stop the process if it fails."""
-    try:
-        return work()
-    except OSError as error:
-        fail_stop(disk_failure("write down what this node signs in", FOLDER, error))
 
 
 K = TypeVar("K")

@@ -66,7 +66,7 @@ class ScheduledBackups:
 
     def encrypted_key(self, recipient: age.Recipient) -> bytes:
         """Return the receipt key as encrypted PEM. Raises SetupError and AgeError."""
-        key = receipt_key.load_or_create_key(self._data_dir)
+        key = receipt_key.load_key(self._data_dir)
         return age.encrypt(recipient, receipt_key.to_pem(key, NoEncryption()))
 
     def record(self, interval_s: int, copied_key: bytes | None) -> None:

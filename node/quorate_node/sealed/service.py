@@ -4,17 +4,19 @@ import asyncio
 from collections.abc import Callable
 from pathlib import Path
 
+from quorate_common.files.pinning import Pin
 from quorate_node.cluster.peer_rpc import PeerRpc
-from quorate_node.errors import SetupError
+from quorate_node.data_folder import DataFolder
+from quorate_node.errors import SetupError, setup_errors
+from quorate_node.sealed import receipt_key
 from quorate_node.sealed.attestation import AttestationService, NodeInfo
 from quorate_node.sealed.comparison import BoardComparer
-from quorate_node.sealed.receipt_key import load_or_create_key, load_restored_keys, receipts_dir
 from quorate_node.sealed.receipts import EagerSigner, ReceiptCollector, ReceiptSigner
 from quorate_node.sealed.record.record_store import RecordStore
 from quorate_node.sealed.scheduled_backups import ScheduledBackups
 from quorate_node.sealed.signed_log import STATEMENTS, SignedLog
 from quorate_replication import Replica
-from quorate_replication.storage.disk import OsDisk
+from quorate_replication.storage.pinned_disk import PinnedDisk
 
 
 class SealedServices:
@@ -31,10 +33,12 @@ class SealedServices:
         node_info: NodeInfo,
         clock_is_sane: Callable[[], bool],
         backups: ScheduledBackups,
+        data_folder: DataFolder,
     ) -> None:
+        self._data_folder = data_folder
         self.backups = backups
         self.record_store = record_store
-        self.receipts = ReceiptSigner(replica)
+        self.receipts = ReceiptSigner(replica, data_folder.stop_node)
         self.eager_signer = EagerSigner(node_info.name, self.receipts, rpc)
         self.collector = ReceiptCollector(self.receipts, self.eager_signer, rpc.ask, rpc.on)
         comparer = BoardComparer(self.receipts, rpc.ask, rpc.on, rpc.silent_s)
@@ -42,13 +46,20 @@ class SealedServices:
             node_info, replica, self.receipts, comparer, record_store.documents, clock_is_sane
         )
 
-    def open(self, data_dir: Path) -> None:
-        """Load the receipt key and the signed log. Raises SetupError."""
-        key = load_or_create_key(data_dir)
-        signed_log = _open_signed_log(data_dir)
-        restored_keys = load_restored_keys(data_dir)
-        self.receipts.open(key, signed_log, restored_keys)
+    def open(self) -> None:
+        """Load the receipt key and the signed log, and pin their files. Raises SetupError."""
+        data_dir = self._data_folder.path
+        key = receipt_key.load_or_create_key(data_dir)
+        disk, signed_log = _open_signed_log(data_dir)
+        self._data_folder.add_check(disk.check)
+        self.receipts.check_files = disk.check_names
+        self.receipts.open(key, signed_log, receipt_key.load_restored_keys(data_dir))
+
+        # A record's file is written by its path and fetched again if lost. So the folder will do.
         self.record_store.open()
+        records = Path(self.record_store.store.folder)
+        with setup_errors(f"cannot use {records}"):
+            self._data_folder.add_check(Pin(records).check)
 
     async def run(self) -> None:
         """Run the background tasks until cancelled."""
@@ -59,11 +70,16 @@ class SealedServices:
             tasks.create_task(self._attestation.run(), name="attesting")
 
 
-def _open_signed_log(data_dir: Path) -> SignedLog:
+def _is_needed_at_start(name: str) -> bool:
+    return name in (receipt_key.NAME, STATEMENTS)
+
+
+def _open_signed_log(data_dir: Path) -> tuple[PinnedDisk, SignedLog]:
     """Open the signed log. Raises SetupError if it is unusable or its statements are damaged."""
-    folder = receipts_dir(data_dir)
+    folder = receipt_key.receipts_dir(data_dir)
     try:
-        signed_log = SignedLog(OsDisk(folder))
+        disk = PinnedDisk(folder, _is_needed_at_start)
+        signed_log = SignedLog(disk)
     except OSError as error:
         raise SetupError(f"cannot use {error.filename or folder}: {error.strerror}") from None
     if signed_log.damaged:
@@ -72,4 +88,4 @@ def _open_signed_log(data_dir: Path) -> SignedLog:
             " be read. Move that file away and start the node again; it will report that it"
             " has lost its signed log"
         )
-    return signed_log
+    return disk, signed_log

@@ -8,8 +8,8 @@ Rule 1: everything is written and synced before it is signed.
 Rule 2: of statements with the same kind and name, the first counts. It may be signed again, but no
 other.
 Rule 3: a torn tail, which a crash leaves of an unfinished write, is truncated, since none of it was
-signed. Any other damage is a loss, and so is a new log on a node that had one. The node reports a
-loss in the audit log.
+signed. Any other damage is a loss, and so is a missing file, or a new log on a node that had one.
+The node reports a loss in the audit log.
 Rule 4: once `seal` was called for an election, no further ballot of it is logged or signed for.
 Rule 5: the file of a deleted election is removed. Replaying the Raft log does not bring it back.
 
@@ -38,6 +38,8 @@ STATEMENTS = "statements"
 # The kinds of record in `statements`, beside those of `Attest`.
 BEGUN = 0
 """`begin` has finished."""
+HAS_FILE = 252
+"""The election has a file of ballots, so a missing one is a loss (rule 3)."""
 DELETED = 253
 """The election's ballots were deleted (rule 5)."""
 SEALED = 254
@@ -109,10 +111,14 @@ class SignedLog:
         """Record a message before signing it, and return the first one with this kind and name."""
         name = name.ljust(_NAME_BYTES, b"\0")
         with self._lock:
-            if (kind, name) not in self._messages:
-                self._statements.append([bytes([kind]) + name + message])
-                self._messages[kind, name] = message
-            return self._messages[kind, name]
+            return self._record_statement(kind, name, message)
+
+    def _record_statement(self, kind: int, name: bytes, message: bytes) -> bytes:
+        """Write a statement unless there is one. The caller holds the lock."""
+        if (kind, name) not in self._messages:
+            self._statements.append([bytes([kind]) + name + message])
+            self._messages[kind, name] = message
+        return self._messages[kind, name]
 
     # ------------------------------------------------------------------ ballots
 
@@ -205,14 +211,17 @@ class SignedLog:
     def _open_ballots(self, election_hash: bytes) -> "_BallotFile":
         """Return an election's file of ballots, loading it on first use. The caller holds the lock.
 
-        Damage to the file is recorded as a loss (rule 3).
+        A damaged or missing file is recorded as a loss (rule 3).
         """
         if election_hash not in self._ballot_files:
+            had_file = (HAS_FILE, election_hash) in self._messages
+            if had_file and election_hash.hex() not in self._disk.names():
+                self._record_statement(LOST, election_hash, b"")  # before a new file hides it
             ballot_file = _BallotFile(self._disk, election_hash)
             self._ballot_files[election_hash] = ballot_file
-            if ballot_file.file.damaged and (LOST, election_hash) not in self._messages:
-                self._statements.append([bytes([LOST]) + election_hash])
-                self._messages[LOST, election_hash] = b""
+            if ballot_file.file.damaged:
+                self._record_statement(LOST, election_hash, b"")
+            self._record_statement(HAS_FILE, election_hash, b"")
         return self._ballot_files[election_hash]
 
     def close(self) -> None:

@@ -4,7 +4,7 @@
 each request over to it in the Raft thread.
 
 Calls and callbacks cross threads with `call_soon_threadsafe`, so a slow disk and a slow client do
-not block each other.
+not block each other. A watchdog ends the process if the Raft thread is stuck.
 """
 
 import asyncio
@@ -16,7 +16,7 @@ import time
 import traceback
 from collections.abc import Callable, Coroutine, Generator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -24,6 +24,7 @@ from typing import Generic, TypeVar
 
 import uvloop
 
+from quorate_common.watchdog import watchdog
 from quorate_replication.cluster_config import ClusterConfig
 from quorate_replication.engine import EngineStatus, ProposalResult, Role, S, StateMachine
 from quorate_replication.errors import FailStop, as_fail_stop
@@ -39,7 +40,9 @@ from quorate_replication.runtime import (
     fail_stop,
     post,
 )
+from quorate_replication.storage.data_dir import is_needed_at_start
 from quorate_replication.storage.disk import OsDisk
+from quorate_replication.storage.pinned_disk import PinnedDisk
 from quorate_replication.transport.messages import RpcRequest, RpcResponse
 from quorate_replication.transport.tcp import TlsNetwork
 
@@ -49,6 +52,7 @@ log = logging.getLogger(__name__)
 T = TypeVar("T")
 HANG_TIMEOUT_S = 1.0
 """Without a step for this long, the thread counts as hung. An idle one steps ten times as often."""
+_THREAD_NAME = "the Raft thread"
 
 
 class RaftEngine(Generic[S]):
@@ -77,10 +81,12 @@ class RaftEngine(Generic[S]):
         self._loop = uvloop.new_event_loop()
         self._background = _Worker(self._loop, options.data, self._on_job_done, on_failure)
         self._descriptors = DescriptorReserve(RESERVED_DESCRIPTORS)
+        self.disk = PinnedDisk(options.data, is_needed_at_start, self._descriptors, self._time_sync)
+        """The data folder. Its owner calls `check` on a timer."""
         self._driver = Driver(
             options,
             machine,
-            disk=OsDisk(options.data, self._descriptors, self._time_sync),
+            disk=self.disk,
             network=partial(TlsNetwork, options.name, options.bind, options.tls),
             background=self._background,
             rng=random.SystemRandom(),
@@ -93,6 +99,7 @@ class RaftEngine(Generic[S]):
             rpc.send = partial(post, self._loop, self._send)
             rpc.send_here = self._send
         self._thread = threading.Thread(target=self._run, name="raft", daemon=True)
+        self._watching = ExitStack()
 
     @property
     def status(self) -> EngineStatus:
@@ -116,11 +123,15 @@ class RaftEngine(Generic[S]):
 
     async def start(self) -> None:
         self._thread.start()
+        # Loading a large snapshot blocks the loop. Unlike a wait for the disk, it uses the CPU.
+        cpu_clock = time.pthread_getcpuclockid(self._thread.ident or 0)
         try:
-            await self._run_in_thread(self._driver.start())
+            with watchdog(_THREAD_NAME, self._loop, partial(time.clock_gettime_ns, cpu_clock)):
+                await self._run_in_thread(self._driver.start())
         except BaseException:
             await self._end_thread()
             raise
+        self._watching.enter_context(watchdog(_THREAD_NAME, self._loop))
 
     async def stop(self) -> None:
         await self._run_in_thread(self._driver.stop())
@@ -161,7 +172,7 @@ class RaftEngine(Generic[S]):
         if frame is None:
             return False
         modules = {caller.f_globals.get("__name__") for caller, _ in traceback.walk_stack(frame)}
-        return OsDisk.__module__ in modules
+        return OsDisk.__module__ in modules or PinnedDisk.__module__ in modules
 
     @contextmanager
     def _time_sync(self) -> Generator[None]:
@@ -188,8 +199,10 @@ class RaftEngine(Generic[S]):
 
     async def _end_thread(self) -> None:
         await asyncio.to_thread(self._background.close)
+        self._watching.close()
         post(self._loop, self._loop.stop)
         await asyncio.to_thread(self._thread.join)
+        self.disk.close()
         self._descriptors.release()
 
 

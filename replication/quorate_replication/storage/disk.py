@@ -7,7 +7,8 @@ Rule 2: a creation, rename or removal is durable only once `sync_folder` has ret
 Rule 3: every method raises OSError. After an error of `append`, `sync` or `sync_folder` the file's
 content is unknown, and the node must stop (DiskFailure).
 
-`OsDisk` is the real implementation. The simulator's disk loses and tears unsynced writes.
+`OsDisk` is the real implementation, and a running node uses its subclass `PinnedDisk`. The
+simulator's disk loses and tears unsynced writes.
 
 `OsDisk` does not buffer: appended data survives a kill of the process. Synced data survives a power
 cut, if the device reports syncs truthfully.
@@ -239,11 +240,11 @@ class OsDisk:
         with os.scandir(self._folder) as entries:
             return sorted(entry.name for entry in entries if entry.is_file(follow_symlinks=False))
 
-    def create(self, name: str) -> OsAppendFile:
+    def create(self, name: str) -> AppendFile:
         flags = os.O_CREAT | os.O_TRUNC
         return OsAppendFile(self._descriptors, self._folder / name, flags, self._timing)
 
-    def append_to(self, name: str) -> OsAppendFile:
+    def append_to(self, name: str) -> AppendFile:
         return OsAppendFile(self._descriptors, self._folder / name, 0, self._timing)
 
     def open(self, name: str) -> OsReadFile:

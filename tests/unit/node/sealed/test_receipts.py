@@ -317,9 +317,8 @@ def test_a_failed_write_to_the_signed_log_stops_the_node(state: Elections, monke
     def fail_stop(failure):
         raise failure
 
-    monkeypatch.setattr(receipts, "fail_stop", fail_stop)
-
     async def talk(first: Node, *_: Node) -> None:
+        monkeypatch.setattr(first.receipts, "_stop_node", fail_stop)
         first.receipts.signed_log.record_statement = Mock(side_effect=OSError(errno.EIO, "failing"))
         with pytest.raises(DiskFailure, match="write down what this node signs"):
             await first.receipts.sign_statement(1, E, b"a statement")

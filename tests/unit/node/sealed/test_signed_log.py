@@ -85,6 +85,15 @@ def test_damage_beyond_a_torn_write_is_reported_as_a_loss() -> None:
     assert SignedLog(disk).lost == [E]
 
 
+def test_a_missing_file_of_ballots_is_reported_as_a_loss() -> None:
+    disk = CrashingDisk()
+    SignedLog(disk).append([_ballot(1), _ballot(1, OTHER)])
+    disk.remove(E.hex())
+    again = SignedLog(disk)
+    again.append([_ballot(2), _ballot(2, OTHER)])
+    assert again.lost == [E]
+
+
 def test_damaged_statements_are_not_mistaken_for_a_torn_write() -> None:
     disk = CrashingDisk()
     memory = SignedLog(disk)

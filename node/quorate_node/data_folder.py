@@ -1,0 +1,89 @@
+"""Stops a node whose data is moved, deleted or replaced while it runs.
+
+Rule 1: each sync checks its files (`storage.pinned_disk`). `DataFolder.watch` also checks them on
+a timer, so that an idle node does not go on calling itself ready.
+Rule 2: the node exits with a status at which supervisors leave it down. The copy at the old path
+may be older than what the node has acknowledged.
+Rule 3: it does not start again while the file that it missed is missing. Docker restarts a node
+whatever its status, and nodes that all start with empty folders would form a new, empty cluster.
+A note beside the data folder names that file.
+"""
+
+import asyncio
+import os
+import time
+from collections.abc import Callable
+from contextlib import suppress
+from pathlib import Path
+from typing import NoReturn
+
+from quorate_common.files.reading import read_bytes
+from quorate_common.files.writing import atomic_write
+from quorate_common.system import quote_word
+from quorate_node.errors import SetupError, setup_errors
+from quorate_node.timers import next_tick
+from quorate_replication.errors import DataDisplaced, FailStop, as_fail_stop
+from quorate_replication.runtime import fail_stop
+from quorate_replication.storage.data_dir import BOOTSTRAP_MARKER
+
+CHECK_INTERVAL_S = 1.0
+NOTE_DELAY_S = 1.0
+"""The time for an `rm -r` or `mv` to end, which a new file in its folder would fail."""
+
+
+class DataFolder:
+    """The data folder at `path`, as far as its presence goes."""
+
+    def __init__(self, path: Path) -> None:
+        self.path = path
+        self._note = path.parent / f"{path.name}.missing"
+        self._checks: list[Callable[[], object]] = []
+
+    def check_complete(self, *, replace: bool) -> None:
+        """Refuse to start without the file that stopped this node (rule 3). Raises SetupError."""
+        try:
+            name = os.fsdecode(read_bytes(self._note, regular_only=True))
+        except OSError:
+            return
+        is_new_disk = replace or os.path.lexists(self.path / BOOTSTRAP_MARKER)
+        missing = self.path / name
+        if not is_new_disk and not os.path.lexists(missing):
+            raise SetupError(
+                f"{missing} is missing: it was moved or deleted while this node ran. Put it back,"
+                " or set data_dir to the folder's new place. If it is lost for good, move the rest"
+                " of the folder away and start the node with --replace. To start with what is"
+                f" left, and risk ballots: rm {quote_word(str(self._note))}"
+            )
+        self.remove_note()
+
+    def remove_note(self) -> None:
+        """Forget that a file was missing. Raises SetupError."""
+        with setup_errors(f"cannot remove {self._note}"):
+            if self._note.exists():  # the parent folder may be read-only
+                self._note.unlink()
+
+    def add_check(self, check: Callable[[], object]) -> None:
+        """Have `watch` call a function that raises OSError when files have left their paths."""
+        self._checks.append(check)
+
+    async def watch(self) -> None:
+        """Run the checks every second, until cancelled (rule 1)."""
+        while True:
+            await next_tick(CHECK_INTERVAL_S)
+            await asyncio.to_thread(self._check_or_stop)
+
+    def _check_or_stop(self) -> None:
+        try:
+            for check in self._checks:
+                check()
+        except OSError as error:
+            self.stop_node(as_fail_stop(error, self.path))
+
+    def stop_node(self, error: FailStop) -> NoReturn:
+        """Exit as `fail_stop` does, and leave the note if a file is missing."""
+        if isinstance(error, DataDisplaced):
+            time.sleep(NOTE_DELAY_S)
+            with suppress(OSError):  # the node's whole folder may have gone
+                if not error.path.exists():
+                    atomic_write(self._note, os.fsencode(error.path.relative_to(self.path)))
+        fail_stop(error)
