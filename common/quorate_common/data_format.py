@@ -11,7 +11,7 @@ import enum
 
 
 class DataFormat(enum.IntEnum):
-    """The formats, oldest first. Use the names `V1` to `V8`; the others are released aliases."""
+    """The formats, oldest first. Use the names `V1` to `V9`; the others are released aliases."""
 
     INITIAL = V1 = 1
     QUOTAS = V2 = 2
@@ -44,6 +44,8 @@ class DataFormat(enum.IntEnum):
     """
     V8 = 8
     """An officer can set the cluster clock back. Cumulative votes, limited yes votes, write-ins."""
+    V9 = 9
+    """The format of version 0.7. Its snapshots have version 9."""
 
 
 LATEST_FORMAT = int(max(DataFormat))
@@ -66,6 +68,10 @@ NEEDS_FORMAT_8 = (
     "this needs data format 8, which the cluster enables once every node runs version 0.6 or "
     "newer; finish the upgrade and try again"
 )
+NEEDS_FORMAT_9 = (
+    "this needs data format 9, which the cluster enables once every node runs version 0.7 or "
+    "newer and none holds the upgrade; finish the upgrade and try again"
+)
 STORE_NEEDS_FORMAT_6 = (
     "sharing a desk needs data format 6, which the cluster enables once every node runs version "
     "0.4 or newer; finish the upgrade and try again"
@@ -74,6 +80,8 @@ STORE_NEEDS_FORMAT_6 = (
 
 def upgrade_advice(needed: int) -> str:
     """Return why a cluster that has not enabled this format refuses an action."""
+    if needed >= DataFormat.V9:
+        return NEEDS_FORMAT_9
     if needed >= DataFormat.V8:
         return NEEDS_FORMAT_8
     if needed >= DataFormat.V7:

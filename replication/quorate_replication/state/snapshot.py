@@ -727,6 +727,8 @@ def _version_for(config: ClusterConfig | None) -> int:
         return 6
     if config.format < DataFormat.V8:
         return 7
+    if config.format < DataFormat.V9:
+        return 8
     return SNAPSHOT_VERSION
 
 

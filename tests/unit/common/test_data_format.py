@@ -5,7 +5,9 @@ import pytest
 from quorate_common.data_format import upgrade_advice
 
 
-@pytest.mark.parametrize(("needed", "version"), [(5, "0.3"), (6, "0.4"), (7, "0.5"), (8, "0.6")])
+@pytest.mark.parametrize(
+    ("needed", "version"), [(5, "0.3"), (6, "0.4"), (7, "0.5"), (8, "0.6"), (9, "0.7")]
+)
 def test_upgrade_advice_names_the_format_and_its_version(needed, version):
     advice = upgrade_advice(needed)
     assert f"data format {needed}," in advice
