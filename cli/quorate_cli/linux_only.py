@@ -28,6 +28,7 @@ INSTEAD = {
     "member move": _HAS_THE_FOLDER,
     "member replace": _HAS_THE_FOLDER,
     "node": "run it on the node's machine",
+    "upgrade": "run it on the node's machine",
     "certificate issue": _HAS_THE_FOLDER,
     "certificate renew": _HAS_THE_FOLDER,
     "certificate revoke": _HAS_THE_FOLDER,

@@ -15,7 +15,15 @@ from itertools import takewhile
 from pathlib import Path
 from typing import IO, Annotated, Any, Literal, Self, TypeGuard
 
-from pydantic import AfterValidator, BaseModel, ConfigDict, Field, ValidationError, model_validator
+from pydantic import (
+    AfterValidator,
+    BaseModel,
+    ConfigDict,
+    Field,
+    PrivateAttr,
+    ValidationError,
+    model_validator,
+)
 from pydantic_settings import (
     BaseSettings,
     EnvSettingsSource,
@@ -286,6 +294,18 @@ class NodeConfig(BaseSettings):
     """The least severe level that is logged."""
     log_format: Literal["text", "json"] = "text"
     """`text` for people, or `json` for one JSON object a line."""
+    _file: Path = PrivateAttr(Path("node.toml"))
+
+    @property
+    def file(self) -> Path:
+        """The file that the settings came from."""
+        return self._file
+
+    def with_file(self, file: Path) -> Self:
+        """Return a copy that knows the file it came from."""
+        copy = self.model_copy()
+        copy._file = file  # noqa: SLF001 - of this class
+        return copy
 
     @model_validator(mode="before")
     @classmethod
@@ -353,7 +373,7 @@ def load_config(path: Path, flags: dict[str, Any]) -> NodeConfig:
         raise SetupError(_format_first_error(errors, sources)) from None
     except SettingsError as error:
         raise SetupError(f"environment {ENVIRONMENT_PREFIX}*: {error}") from None
-    return _resolve_paths(config, path.parent)
+    return _resolve_paths(config, path.parent).with_file(path)
 
 
 def wants_json(path: Path, flags: dict[str, Any]) -> bool:

@@ -25,6 +25,7 @@ from quorate_cli.output.backups import (
     restored_lines,
     sealed_lines,
 )
+from quorate_cli.output.upgrade_hold import held_line, released_line
 from quorate_client.files.io import write_file
 from quorate_operations.cluster_folder import BACKUP_KEY
 from quorate_operations.compose import Addresses, Volumes, override
@@ -107,6 +108,14 @@ def compose_init(  # noqa: PLR0913  one argument per option
             help="Only renew the certificates that are due, as the service `renew` does daily.",
         ),
     ] = False,
+    hold: Annotated[
+        bool,
+        typer.Option(
+            "--hold",
+            help="Only keep the nodes at their data format, as `quorate upgrade hold` does.",
+        ),
+    ] = False,
+    release: Annotated[bool, typer.Option("--release", help="Only release that hold.")] = False,
     vault: Annotated[
         Path, typer.Option("--vault", help="Mount point of the volume with the CA's key.")
     ] = Path("/vault"),
@@ -149,7 +158,14 @@ def compose_init(  # noqa: PLR0913  one argument per option
     mounts = Volumes(
         vault, officers, volumes, _if_mounted(web), _if_mounted(registrar), _if_mounted(backups)
     )
-    if only_renew:
+    tasks = [hold, release, only_renew, bool(replace or restore)]
+    if (hold or release) and tasks.count(True) > 1:
+        raise typer.BadParameter("give --hold or --release alone")
+    if hold:
+        lines = [held_line(mounts.hold())]
+    elif release:
+        lines = [released_line(was_held=mounts.release())]
+    elif only_renew:
         if replace or restore:
             raise typer.BadParameter("cannot restore or replace", param_hint="--only-renew")
         lines = mounts.renew()

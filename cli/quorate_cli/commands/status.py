@@ -13,7 +13,7 @@ from quorate_cli.options.common import Settings, with_settings
 from quorate_cli.options.on_server import uses_server
 from quorate_cli.output import console
 from quorate_cli.output.clocks import clock_fields
-from quorate_cli.output.status import node_json, print_nodes
+from quorate_cli.output.status import hold_json, node_json, print_nodes
 from quorate_cli.output.times import format_iso
 from quorate_client import Client, LocalError, NotDone, Profile, QuorateError, Survey, event_loop
 from quorate_client.validation import format_duration
@@ -160,6 +160,7 @@ def _status_json(survey: Survey, backups: BackupStatus, sealed: _SealedCheck) ->
         "majority_ready": _is_majority_ready(cluster),
         "nodes": [node_json(survey, node) for node in cluster.nodes],
         **clock_fields(cluster.nodes),
+        "hold": hold_json(cluster.nodes),
         "last_backup_time": None if backups.last is None else format_iso(backups.last),
         "backup_overdue": backups.is_overdue,
         "backup_problem": backups.problem or None,

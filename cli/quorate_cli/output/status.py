@@ -10,6 +10,7 @@ from quorate_cli.output import console
 from quorate_cli.output.clocks import clock_lines
 from quorate_client import NodeCondition, Survey
 from quorate_office.checks.disk_space import describe_space, is_low
+from quorate_operations.upgrade_hold import ClusterHold, reported_holds
 from quorate_operations.watch import describe_role, has_officer_details, role_name
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.cluster_pb2 import NodeStatus
@@ -40,6 +41,7 @@ def print_nodes(survey: Survey, leader: str, *, digest: bool) -> None:
     if digest and not has_details:
         console.print_line("not checked: digests: only officers can see them")
     if has_details:
+        console.print_line(*_hold_lines(cluster.nodes))
         console.print_line(*_upgrade_lines(cluster.nodes))
     console.print_line(f"leader: {leader}" if leader else "no leader")
 
@@ -81,6 +83,35 @@ def _problem_lines(node: NodeStatus, failure: str | None) -> Iterator[str]:
         yield f"{node.name}: {describe_space(node.disk)}"
 
 
+def _cluster_hold(nodes: Sequence[NodeStatus]) -> ClusterHold | None:
+    holds = reported_holds(nodes)
+    if not holds:
+        return None
+    return ClusterHold(holds, in_use=max(node.format for node in nodes))
+
+
+def _hold_lines(nodes: Sequence[NodeStatus]) -> Iterator[str]:
+    hold = _cluster_hold(nodes)
+    if hold is None:
+        return
+    for name, problem in hold.problems.items():
+        yield f"{name}: {problem}"
+    yield f"{hold.summary}; `quorate upgrade release` ends the hold"
+
+
+def hold_json(nodes: Sequence[NodeStatus]) -> dict[str, object] | None:
+    """Return the hold on an upgrade as JSON data, or None if no node reports one."""
+    hold = _cluster_hold(nodes)
+    if hold is None:
+        return None
+    return {
+        "max_format": hold.max_format,
+        "nodes": list(hold.holds),
+        "too_late": hold.is_too_late,
+        "problems": hold.problems,
+    }
+
+
 def _upgrade_lines(nodes: Sequence[NodeStatus]) -> Iterator[str]:
     """Yield a line for each node that blocks a newer data format.
 
@@ -91,8 +122,13 @@ def _upgrade_lines(nodes: Sequence[NodeStatus]) -> Iterator[str]:
     in_use = max(node.format for node in reachable) or FORMAT_OF_0_1
     if newest <= in_use:
         return
+    hold = _cluster_hold(nodes)
+    is_held = hold is not None and hold.max_format < newest
     for node in nodes:
-        if not node.reachable:
+        if is_held:
+            if node.reachable and _newest_readable_format(node) < newest:
+                yield f"{node.name} still runs {node.version}"
+        elif not node.reachable:
             yield f"format {newest} is switched on once {node.name} answers, and can read it"
         elif _newest_readable_format(node) < newest:
             yield (
@@ -131,6 +167,7 @@ def node_json(survey: Survey, node: NodeStatus) -> dict[str, object]:
             "version": node.version,
             "reads_format": _newest_readable_format(node),
             "format": node.format or FORMAT_OF_0_1,
+            "max_format": (node.hold.max_format or node.format) if node.HasField("hold") else None,
         }
     if node.HasField("forgotten"):
         document |= {

@@ -77,6 +77,10 @@ class StatusReporter:
         """Returns the status of this node's certificates."""
         self.certificate_problem: Callable[[], str] = lambda: ""
         """Returns why the certificates are unusable, or ""."""
+        self.hold: Callable[[], pb.FormatHold | None] = lambda: None
+        """Returns this node's hold on an upgrade."""
+        self.is_held: Callable[[int], bool] = lambda _: False
+        """Returns whether any member holds the cluster at this format."""
 
     @property
     def name(self) -> str:
@@ -212,6 +216,7 @@ class StatusReporter:
             version=VERSION,
             reads_format=LATEST_FORMAT,
             format=status.configuration.format,
+            hold=self.hold(),
             receipt_key=self.receipt_key,
             receipt_key_exported=self.receipt_key_exported(),
             forgotten=status.forgotten,

@@ -20,6 +20,7 @@ Rule 8: the profiles and the nodes' settings record whether the volumes are a la
 changes, because anyone could have written to a lab, and a lab would expose real ballots.
 Rule 9: a new installation has the portal unless `.env` switches it off. One that an earlier release
 made has none until `.env` switches it on.
+Rule 10: a hold on an upgrade is also in the vault, so that a refilled volume gets it.
 """
 
 import shutil
@@ -66,6 +67,7 @@ from quorate_operations.processes.process_table import replace_command
 from quorate_operations.provision import PROFILE, Plan, provision
 from quorate_operations.provision.layout import container_web_settings
 from quorate_operations.recovery.recover import Restored, restore
+from quorate_operations.upgrade_hold import release_hold, set_hold
 
 CLUSTER = "cluster"
 NODE = "node"
@@ -135,6 +137,24 @@ class Volumes:
                     " its certificate; regenerate any override file for more nodes"
                 )
         return messages or ["no certificate is due: nothing was changed"]
+
+    def hold(self) -> int:
+        """Hold the nodes at their data format, and return that. Raises LocalError."""
+        with self._locked([]):
+            return set_hold(self._node_folders())
+
+    def release(self) -> bool:
+        """Release the hold, and return whether there was one. Raises LocalError."""
+        with self._locked([]):
+            return bool(release_hold(self._node_folders()))
+
+    def _node_folders(self) -> list[Path]:
+        """Return the nodes' folders in the vault (rule 10) and in their volumes."""
+        in_volumes = sorted(self.nodes.glob(f"*/{NODE}/{SETTINGS}"))
+        if not in_volumes:
+            raise LocalError("these volumes hold no cluster yet, so there is no upgrade to hold")
+        in_vault = sorted((self.vault / CLUSTER).glob(f"nodes/*/{SETTINGS}"))
+        return [settings.parent for settings in (*in_vault, *in_volumes)]
 
     def restore(
         self,

@@ -23,6 +23,7 @@ from quorate_operations.doctor.certificate_checks import (
     revoked_node,
     revoked_nodes,
 )
+from quorate_operations.doctor.hold_checks import check_hold
 from quorate_operations.doctor.host_checks import FULL_DISK_ADVICE, SLOW_DISK_ADVICE
 from quorate_operations.doctor.model import (
     CALL_TIMEOUT_S,
@@ -86,8 +87,10 @@ class ClusterView:
 def check_cluster(target: Target) -> Iterator[Finding]:
     """Query the nodes, and report what is wrong in their answers."""
     responses = event_loop.run(ask_nodes(target))
+    nodes: Mapping[str, NodeStatus] = {}
     if responses.views:
         cluster = ClusterView.of(target, responses)
+        nodes = cluster.nodes
         yield from _check_majority(cluster)
         yield from _silent_nodes(target, responses, cluster.nodes)
         yield from _unreachable_listeners(responses, cluster.nodes)
@@ -100,6 +103,7 @@ def check_cluster(target: Target) -> Iterator[Finding]:
         what = "no node answers: as far as can be seen from here, no ballot is taken"
         yield problem("no-answer", "the cluster", what, "fix the problems of the nodes below")
         yield from _silent_nodes(target, responses, {})
+    yield from check_hold(target, nodes)
 
 
 def _is_switched_off(target: Target) -> bool:

@@ -22,6 +22,7 @@ from quorate_common.address import parse_address
 from quorate_common.files.reading import REVOCATION_LIST_LIMIT
 from quorate_common.files.staging import NewContent, staging_folder
 from quorate_common.files.writing import sync_folder
+from quorate_common.upgrade_hold import HOLD_FILE
 from quorate_operations.backups.receipt_keys import key_files
 from quorate_operations.cluster_folder import (
     BACKUP_RECIPIENT,
@@ -359,6 +360,7 @@ def generate_files(
         ca=read_file(directory / "ca.pem"),
         extra=inherited_settings(directory, node.name, [member.name for member in profile.nodes]),
         backup_recipient=read_file(recipient) if recipient.exists() else None,
+        hold=_newest_copy(directory, profile, HOLD_FILE),
     )
     hosts = dict.fromkeys(node.hosts)
     former = store.node(node.name)

@@ -23,6 +23,7 @@ from pathlib import Path, PurePosixPath
 from quorate_client.profile import FORMER_CAS
 from quorate_common import age
 from quorate_common.data_format import LATEST_FORMAT
+from quorate_common.upgrade_hold import HOLD_FILE, encode_hold
 from quorate_operations.cluster_folder import (
     ARCHIVES,
     BACKUP_KEY,
@@ -119,6 +120,10 @@ class InitialState:
     """That cluster's keys for its unfinished sealed elections."""
     web_settings: bytes | None = None
     """The `web.toml` that keeps its voting site's address."""
+    data_format: int = LATEST_FORMAT
+    """The format in which the cluster begins."""
+    is_held: bool = False
+    """Whether the nodes get a hold at that format."""
 
     def __repr__(self) -> str:
         return f"InitialState({self.name!r})"
@@ -152,6 +157,8 @@ class SharedSettings:
     extra: Mapping[str, object] = field(default_factory=dict[str, object])
     """Further settings."""
     backup_recipient: bytes | None = None
+    hold: bytes | None = None
+    """The content of the nodes' hold file, if an upgrade is held."""
 
     def __repr__(self) -> str:
         return f"SharedSettings({self.cluster_id!r})"
@@ -188,6 +195,9 @@ def generate_cluster(
     if web_settings := _web_settings(plan, initial_state):
         files.append(NewFile(WEB_SETTINGS, web_settings))
 
+    hold = None
+    if initial_state is not None and initial_state.is_held:
+        hold = encode_hold(initial_state.data_format)
     shared = SharedSettings(
         cluster_id=cluster_id,
         lab=plan.lab,
@@ -196,6 +206,7 @@ def generate_cluster(
         initial_state=initial_state,
         voters_create=plan.lab or plan.voters_create or initial_state is not None,
         backup_recipient=backup_key.recipient.written,
+        hold=hold,
     )
     members = [member_entry(node) for node in plan.nodes]
     for node in plan.nodes:
@@ -234,6 +245,7 @@ def node_files(
         marker["members"] = sorted(str(member["name"]) for member in members)
         marker["format"] = LATEST_FORMAT
     if shared.initial_state is not None:
+        marker["format"] = shared.initial_state.data_format
         marker["begins_with"] = shared.initial_state.name
         state = shared.initial_state.state
         yield NewFile(f"{folder}/data/{shared.initial_state.name}", state, secret=True)
@@ -244,6 +256,8 @@ def node_files(
     yield NewFile(f"{folder}/ca.pem", shared.ca)
     if shared.backup_recipient is not None:
         yield NewFile(f"{folder}/{BACKUP_RECIPIENT}", shared.backup_recipient)
+    if shared.hold is not None:
+        yield NewFile(f"{folder}/{HOLD_FILE}", shared.hold)
     yield from _identity_files(f"{folder}/node", identity)
     yield NewFile(f"{folder}/data/{BOOTSTRAP_MARKER}", json.dumps(marker).encode())
 

@@ -3,7 +3,7 @@
 import time
 from datetime import UTC, datetime, timedelta
 
-from quorate_common.data_format import LATEST_FORMAT
+from quorate_common.data_format import LATEST_FORMAT, DataFormat
 from quorate_operations.processes.process_table import apply_command
 from quorate_operations.recovery.summary import node_command_output
 from quorate_proto.internal import command_pb2 as pb
@@ -11,9 +11,18 @@ from quorate_proto.internal import command_pb2 as pb
 _EPOCH = datetime.fromtimestamp(0, UTC)
 
 
-def new_batch() -> pb.Batch:
+def initial_format(state_format: int) -> int:
+    """Return the data format in which a cluster begins with a state of `state_format`.
+
+    It keeps that format, so that an upgrade can stay held. The nodes enable a newer one as usual.
+    States from before holds existed begin in the latest format: theirs may lack the commands here.
+    """
+    return state_format if state_format >= DataFormat.V8 else LATEST_FORMAT
+
+
+def new_batch(data_format: int = LATEST_FORMAT) -> pb.Batch:
     """Return a batch without commands. It has no proposer, so it does not advance the clock."""
-    return pb.Batch(version=LATEST_FORMAT, clock_us=time.time_ns() // 1000)
+    return pb.Batch(version=data_format, clock_us=time.time_ns() // 1000)
 
 
 def note_restore(batch: pb.Batch, data_time: datetime, open_until: datetime | None = None) -> None:

@@ -14,6 +14,8 @@ During an upgrade they do not, since the older nodes could not read that state.
 `restore` uses a backup. The new cluster has the same roll, elections and results, but its own id,
 CA and secret. Its nodes never talk to the old ones, and no voter's signature or token is valid in
 both. For sealed elections that were under way, see `sealed`.
+
+After either, an upgrade that was held is still held.
 """
 
 import json
@@ -30,7 +32,6 @@ from pathlib import Path
 from quorate_client import Backup, Client, LocalError, Profile
 from quorate_client.files.io import read_file, read_toml
 from quorate_common import age
-from quorate_common.data_format import LATEST_FORMAT
 from quorate_common.files.parsing import decode_text, parse_toml
 from quorate_common.files.reading import REVOCATION_LIST_LIMIT
 from quorate_common.files.staging import NewContent, staging_folder
@@ -56,7 +57,12 @@ from quorate_operations.pki.store import REVOKED
 from quorate_operations.processes.process_table import contents_command
 from quorate_operations.provision import InitialState, NewCluster, Plan, check_target, provision
 from quorate_operations.provision.layout import initial_state_name
-from quorate_operations.recovery.amendment import apply_batch, new_batch, note_restore
+from quorate_operations.recovery.amendment import (
+    apply_batch,
+    initial_format,
+    new_batch,
+    note_restore,
+)
 from quorate_operations.recovery.fencing import MemberAddress
 from quorate_operations.recovery.former_keys import FormerKeys
 from quorate_operations.recovery.inspect import BACKUP_SUFFIX, Disk, Survey, record_left_out
@@ -108,7 +114,9 @@ def recover_cluster(directory: Path, survey: Survey) -> Recovered:
 def _prepare(staging: Path, directory: Path, survey: Survey, cluster_id: str) -> None:
     """Create and sync the nodes' new folders in `staging`."""
     state = staging / "state"
-    state_name = _write_state(state, survey)
+    contents = survey.best.contents
+    data_format = initial_format(0 if contents is None else contents.data_format)
+    state_name = _write_state(state, survey, data_format)
     records = staging / RECORDS
     copy_records(survey, records)
     revoked = merged_crls(directory)
@@ -133,7 +141,7 @@ def _prepare(staging: Path, directory: Path, survey: Survey, cluster_id: str) ->
             "cluster_id": cluster_id,
             "name": disk.name,
             "members": sorted(member.name for member in survey.initial_members),
-            "format": LATEST_FORMAT,
+            "format": data_format,
             "begins_with": state_name,
         }
         (data / BOOTSTRAP_MARKER).write_text(json.dumps(marker), "utf-8")
@@ -144,7 +152,7 @@ def _prepare(staging: Path, directory: Path, survey: Survey, cluster_id: str) ->
     os.sync()  # before the renames: a power cut must leave no empty file behind them
 
 
-def _write_state(file: Path, survey: Survey) -> str:
+def _write_state(file: Path, survey: Survey, data_format: int) -> str:
     """Write the best disk's state to `file`, and return its name as an initial state."""
     best = survey.best
     output = run_node_command(contents_command(best.data, file))
@@ -152,7 +160,7 @@ def _write_state(file: Path, survey: Survey) -> str:
         raise LocalError(f"{best.data} has changed meanwhile: run the command again")
     contents = best.contents
     if survey.may_lose_data and contents and contents.newest_time and contents.takes_restores:
-        batch = new_batch()
+        batch = new_batch(data_format)
         note_restore(batch, contents.newest_time)  # rule 4
         file.write_bytes(apply_batch(batch, file.read_bytes()))
     with file.open("rb") as stream:
@@ -327,7 +335,7 @@ def restore(  # noqa: PLR0913 - one argument per option
     identity = identity or age.Identity.generate()
     sealed = SealedRestore(backup, contents, keys, identity, [node.name for node in plan.nodes])
     web_settings = restored_web_settings(desk.files, plan) if desk and is_workspace else None
-    initial_state = _initial_state(archive, identity, web_settings)
+    initial_state = _initial_state(archive, contents, identity, web_settings)
 
     desk_files = 0
     if desk_folder is not None:  # before the cluster, since this step can be repeated
@@ -337,7 +345,7 @@ def restore(  # noqa: PLR0913 - one argument per option
     still_unfinished = set(contents.unfinished_sealed)
 
     def amend(initial: InitialState, new_registrar: Identity | None) -> InitialState:
-        batch = new_batch()
+        batch = new_batch(initial.data_format)
         if not planned:
             note_restore(batch, backup.header.made_time.ToDatetime(UTC), open_until)
         key_files = sealed.add_commands(batch, new_registrar)
@@ -363,7 +371,7 @@ def restore(  # noqa: PLR0913 - one argument per option
 
 
 def _initial_state(
-    archive: Archive, backup_key: age.Identity, web_settings: bytes | None
+    archive: Archive, contents: StateSummary, backup_key: age.Identity, web_settings: bytes | None
 ) -> InitialState:
     backup = archive.backup
     return InitialState(
@@ -376,6 +384,8 @@ def _initial_state(
         restored_from=archive.cluster_ids,
         backup_key=backup_key,
         web_settings=web_settings,
+        data_format=initial_format(contents.data_format),
+        is_held=backup.header.upgrade_held,
     )
 
 

@@ -69,6 +69,8 @@ class StateSummary:
     """The office's key, encrypted to `backup.pub`."""
     takes_restores: bool = False
     """Whether every member's version can read a state that notes a restore."""
+    data_format: int = 0
+    """The format that the cluster had enabled, or 0 if the state does not record it."""
 
     @property
     def ballots(self) -> int:
@@ -91,6 +93,7 @@ def parse_summary(table: Mapping[str, Any]) -> StateSummary:
         names=table["names"],
         rights=table["rights"],
         takes_restores=table["data_format"] >= DataFormat.V6,
+        data_format=table["data_format"],
         office_revision=table["office"]["revision"],
         recovery_key=bytes.fromhex(table["office"]["recovery_key"]),
         signing_id=bytes.fromhex(table["signing_id"]),

@@ -94,6 +94,7 @@ class BackupHeader(_message.Message):
     AUTHORITIES_FIELD_NUMBER: _builtins.int
     FORGOTTEN_FIELD_NUMBER: _builtins.int
     PLAIN_ELECTION_OPEN_FIELD_NUMBER: _builtins.int
+    UPGRADE_HELD_FIELD_NUMBER: _builtins.int
     cluster_id: _builtins.str
     node_name: _builtins.str
     """the node that made it"""
@@ -109,6 +110,8 @@ class BackupHeader(_message.Message):
     """The state's forgetting counter; see NodeStatus. A backup with a lower one holds data that was forgotten since."""
     plain_election_open: _builtins.bool
     """Whether a plain election is open. Two such backups can reveal a vote. Unset: an older node."""
+    upgrade_held: _builtins.bool
+    """a node held the cluster at the state's data format, so a restored cluster is held too"""
     @_builtins.property
     def cluster_time(self) -> _timestamp_pb2.Timestamp:
         """by which elections end; unset: no member has proposed a reading yet"""
@@ -135,10 +138,11 @@ class BackupHeader(_message.Message):
         authorities: _builtins.bytes = ...,
         forgotten: _builtins.int = ...,
         plain_election_open: _builtins.bool | None = ...,
+        upgrade_held: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["_plain_election_open", b"_plain_election_open", "cluster_time", b"cluster_time", "made_time", b"made_time", "plain_election_open", b"plain_election_open"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["_plain_election_open", b"_plain_election_open", "authorities", b"authorities", "cluster_id", b"cluster_id", "cluster_time", b"cluster_time", "forgotten", b"forgotten", "index", b"index", "made_time", b"made_time", "members", b"members", "node_name", b"node_name", "plain_election_open", b"plain_election_open", "term", b"term", "version", b"version"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["_plain_election_open", b"_plain_election_open", "authorities", b"authorities", "cluster_id", b"cluster_id", "cluster_time", b"cluster_time", "forgotten", b"forgotten", "index", b"index", "made_time", b"made_time", "members", b"members", "node_name", b"node_name", "plain_election_open", b"plain_election_open", "term", b"term", "upgrade_held", b"upgrade_held", "version", b"version"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     _WhichOneofReturnType__plain_election_open: _TypeAlias = _typing.Literal["plain_election_open"]  # noqa: Y015
     _WhichOneofArgType__plain_election_open: _TypeAlias = _typing.Literal["_plain_election_open", b"_plain_election_open"]  # noqa: Y015

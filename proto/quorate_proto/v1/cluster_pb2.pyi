@@ -81,6 +81,7 @@ class NodeStatus(_message.Message):
     CLOCK_WAIT_FIELD_NUMBER: _builtins.int
     CLUSTER_CLOCK_AHEAD_FIELD_NUMBER: _builtins.int
     READY_FOR_FIELD_NUMBER: _builtins.int
+    HOLD_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     client_endpoint: _builtins.str
     """host:port where voters reach it"""
@@ -166,6 +167,10 @@ class NodeStatus(_message.Message):
     def ready_for(self) -> _duration_pb2.Duration:
         """* How long it has been ready, apart from short breaks such as a change of leader. Unset: it is not, or an older node."""
 
+    @_builtins.property
+    def hold(self) -> Global___FormatHold:
+        """* unset: it has none, or it is a node before 0.7"""
+
     def __init__(
         self,
         *,
@@ -204,10 +209,11 @@ class NodeStatus(_message.Message):
         clock_wait: Global___ClockWait | None = ...,
         cluster_clock_ahead: _duration_pb2.Duration | None = ...,
         ready_for: _duration_pb2.Duration | None = ...,
+        hold: Global___FormatHold | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["_forgotten", b"_forgotten", "_receipt_key_exported", b"_receipt_key_exported", "certificates", b"certificates", "clock", b"clock", "clock_offset", b"clock_offset", "clock_wait", b"clock_wait", "cluster_clock_ahead", b"cluster_clock_ahead", "disk", b"disk", "forgotten", b"forgotten", "last_backup", b"last_backup", "ready_for", b"ready_for", "receipt_key_exported", b"receipt_key_exported", "slow_sync", b"slow_sync"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["_forgotten", b"_forgotten", "_receipt_key_exported", b"_receipt_key_exported", "certificates", b"certificates", "clock", b"clock", "clock_offset", b"clock_offset", "clock_wait", b"clock_wait", "cluster_clock_ahead", b"cluster_clock_ahead", "disk", b"disk", "forgotten", b"forgotten", "hold", b"hold", "last_backup", b"last_backup", "ready_for", b"ready_for", "receipt_key_exported", b"receipt_key_exported", "slow_sync", b"slow_sync"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["_forgotten", b"_forgotten", "_receipt_key_exported", b"_receipt_key_exported", "applied_index", b"applied_index", "backup_recipient", b"backup_recipient", "certificates", b"certificates", "client_endpoint", b"client_endpoint", "clock", b"clock", "clock_offset", b"clock_offset", "clock_wait", b"clock_wait", "cluster_clock_ahead", b"cluster_clock_ahead", "commit_index", b"commit_index", "counts", b"counts", "digest", b"digest", "disk", b"disk", "forgotten", b"forgotten", "format", b"format", "last_backup", b"last_backup", "last_receipt_key", b"last_receipt_key", "leader_name", b"leader_name", "learner", b"learner", "name", b"name", "not_ready_reason", b"not_ready_reason", "officer_endpoint", b"officer_endpoint", "purge_pending", b"purge_pending", "purged", b"purged", "reachable", b"reachable", "reads_format", b"reads_format", "ready", b"ready", "ready_for", b"ready_for", "receipt_key", b"receipt_key", "receipt_key_exported", b"receipt_key_exported", "role", b"role", "secret_fingerprint", b"secret_fingerprint", "slow_sync", b"slow_sync", "starting", b"starting", "term", b"term", "version", b"version"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["_forgotten", b"_forgotten", "_receipt_key_exported", b"_receipt_key_exported", "applied_index", b"applied_index", "backup_recipient", b"backup_recipient", "certificates", b"certificates", "client_endpoint", b"client_endpoint", "clock", b"clock", "clock_offset", b"clock_offset", "clock_wait", b"clock_wait", "cluster_clock_ahead", b"cluster_clock_ahead", "commit_index", b"commit_index", "counts", b"counts", "digest", b"digest", "disk", b"disk", "forgotten", b"forgotten", "format", b"format", "hold", b"hold", "last_backup", b"last_backup", "last_receipt_key", b"last_receipt_key", "leader_name", b"leader_name", "learner", b"learner", "name", b"name", "not_ready_reason", b"not_ready_reason", "officer_endpoint", b"officer_endpoint", "purge_pending", b"purge_pending", "purged", b"purged", "reachable", b"reachable", "reads_format", b"reads_format", "ready", b"ready", "ready_for", b"ready_for", "receipt_key", b"receipt_key", "receipt_key_exported", b"receipt_key_exported", "role", b"role", "secret_fingerprint", b"secret_fingerprint", "slow_sync", b"slow_sync", "starting", b"starting", "term", b"term", "version", b"version"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     _WhichOneofReturnType__forgotten: _TypeAlias = _typing.Literal["forgotten"]  # noqa: Y015
     _WhichOneofArgType__forgotten: _TypeAlias = _typing.Literal["_forgotten", b"_forgotten"]  # noqa: Y015
@@ -219,6 +225,32 @@ class NodeStatus(_message.Message):
     def WhichOneof(self, oneof_group: _WhichOneofArgType__receipt_key_exported) -> _WhichOneofReturnType__receipt_key_exported | None: ...
 
 Global___NodeStatus: _TypeAlias = NodeStatus  # noqa: Y015
+
+@_typing.final
+class FormatHold(_message.Message):
+    """A node's hold on an upgrade. While any node has one, the cluster enables no newer data format."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    MAX_FORMAT_FIELD_NUMBER: _builtins.int
+    PROBLEM_FIELD_NUMBER: _builtins.int
+    max_format: _builtins.int
+    """0 if there is a problem"""
+    problem: _builtins.str
+    """why its hold file is unusable. It then allows no newer format"""
+    def __init__(
+        self,
+        *,
+        max_format: _builtins.int = ...,
+        problem: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["max_format", b"max_format", "problem", b"problem"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___FormatHold: _TypeAlias = FormatHold  # noqa: Y015
 
 @_typing.final
 class ClockWait(_message.Message):

@@ -8,7 +8,8 @@ Rule 1: one change at a time. The next is appended only after the previous one i
 entry of the leader's own term is committed (Ongaro's correction to chapter 4).
 Rule 2: a new member is a learner until its copy counts and has caught up. Then it is promoted.
 Rule 3: a format is enabled once every member has announced support, and is never disabled. All must
-be connected, because a member that is down may return with its old version.
+be connected, because a member that is down may return with its old version. An operator's hold
+delays it further.
 Rule 4: a leader does not remove itself. It transfers leadership, and its successor removes it.
 Rule 5: a configuration without a live quorum is appended only if forced, because it would stall the
 cluster.
@@ -22,7 +23,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import replace
 from typing import NamedTuple
 
-from quorate_common.data_format import DataFormat
+from quorate_common.data_format import LATEST_FORMAT, DataFormat
 from quorate_replication.cluster_config import ClusterConfig, decode_config
 from quorate_replication.raft.pysyncobj.core import RaftCore
 from quorate_replication.raft.read_index import ReadIndexTracker
@@ -118,16 +119,20 @@ class ConfigChanges:
     """Accepts and appends configuration changes on the leader.
 
     `peer_format` returns a member's announced format, or 0 if it has not connected yet.
+    `allowed_format` returns the newest format that no hold forbids.
     """
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 - injected dependencies
         self,
         raft: RaftCore,
         configs: ConfigTracker,
         peer_format: Callable[[str], int],
         own_format: int,
         transfer_leadership: Callable[[], None],
+        *,
+        allowed_format: Callable[[], int] = lambda: LATEST_FORMAT,
     ) -> None:
+        self._allowed_format = allowed_format
         self._transfer_leadership = transfer_leadership
         self._raft = raft
         self._configs = configs
@@ -187,13 +192,14 @@ class ConfigChanges:
 
     def _common_format(self, current: ClusterConfig) -> int:
         """Return the newest format that all members are known to support now (rule 3)."""
-        if current.format >= self._own_format:
+        highest_format = min(self._own_format, self._allowed_format())
+        if current.format >= highest_format:
             return current.format
         others = [name for name in current.names if name != self._raft.name]
         if not all(self._raft.is_connected(name) for name in others):
             return current.format
         peer_formats = [self._peer_format(name) for name in others]
-        return min([self._own_format, *peer_formats])
+        return min([highest_format, *peer_formats])
 
     def _has_caught_up(self, name: str) -> bool:
         """Return whether a learner's copy counts and is nearly complete.
