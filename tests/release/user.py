@@ -21,7 +21,7 @@ from support.pages.scriptless_officer import Officer, officer_at_desk
 from support.processes import programs
 from support.processes.former_program import FormerProgram
 
-RELEASES = ("bf226af", "dc8bcef", "18a21604", "5f69ddb1")
+RELEASES = ("bf226af", "dc8bcef", "18a21604", "5f69ddb1", "1f3a1feb")
 TIMEOUT_S = 120
 REJECTED, NOT_PERMITTED = 3, 7
 
