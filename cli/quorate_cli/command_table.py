@@ -134,7 +134,9 @@ ROLES = {
         "member": CommandEntry(
             "member", "app", "List, add, remove, move and replace the cluster's nodes."
         ),
-        "node": CommandEntry("node", "app", "Add, list or remove nodes, or run and check one."),
+        "node": CommandEntry(
+            "node", "app", "Add, list or remove nodes, or run, restart and check one."
+        ),
         "upgrade": CommandEntry("upgrade", "app", "Try a new version while you can still go back."),
         "certificate": CommandEntry(
             "certificate", "app", "List, renew, issue and revoke certificates."

@@ -1,74 +1,104 @@
-"""The upgrade guide, pasted: under `quorate up` every process is restarted, and votes go on."""
+"""`quorate node restart`, as in the upgrade guide: processes of `quorate up` restart in turn."""
 
-import os
+import json
 import re
-import subprocess
-import sys
+import shlex
+from collections.abc import Generator
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
 
+from quorate_operations.processes.process_table import running_nodes, running_web_servers
+from release.user import User
 from support.nodes.cluster import LocalCluster, eventually, free_ports
 from support.pages.web_server import vote_on_page, wait_ready
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 GUIDE = Path(__file__).parents[2] / "docs/operations/experts/install-by-hand.md"
-PROGRAMS = {"quorate": "quorate_cli.main", "quorate-node": "quorate_node.__main__"}
+NOT_DONE, LOCAL_ERROR = 4, 6
 
 
-def test_under_up_nodes_and_web_servers_are_restarted_one_by_one(tmp_path: Path) -> None:
-    blocks: list[str] = re.findall(r"^```\n(.*?)^```$", GUIDE.read_text(), re.MULTILINE | re.DOTALL)
-    lines = "".join(block for block in blocks if "pkill" in block)
-    for name, module in PROGRAMS.items():
-        program = tmp_path / "bin" / name
-        program.parent.mkdir(exist_ok=True)
-        program.write_text(
-            f"#!{sys.executable}\nimport sys\nfrom {module} import main\nsys.exit(main())\n"
-        )
-        program.chmod(0o755)
-    folder = tmp_path / "cluster"
-    cluster = LocalCluster(folder)
-    environment = {**os.environ, "PATH": f"{tmp_path / 'bin'}:{os.environ['PATH']}"}
-    # Only this cluster's: another test may have one in a folder of the same name.
-    lines = lines.replace('"cluster/', f'"{folder}/')
-    first = free_ports(3)
-    ports = range(first, first + 3)
-    (folder / "web.toml").write_text(f'cluster = "cluster.toml"\nlisten = "127.0.0.1:{first}"\n')
-    lines = lines.replace("7801 7802 7803", " ".join(map(str, ports)))
-    patterns = [f"{folder}/nodes/{name}/node.toml" for name in cluster.names]
-    patterns += [f"{folder}/web.toml --listen 127.0.0.1:{port}" for port in ports]
-
-    def pids() -> list[int]:
-        found = [
-            subprocess.run(
-                ["pgrep", "-f", pattern],
-                capture_output=True,
-                check=False,
-            )
-            for pattern in patterns
-        ]
-        return [int(each.stdout) for each in found if each.stdout.strip().isdigit()]
-
-    with (tmp_path / "up.log").open("wb") as log:
-        up = subprocess.Popen(
-            ["quorate", "up", folder, "--restart", "--web"], env=environment, stdout=log, stderr=log
-        )
+@contextmanager
+def detached_up(user: User, *flags: str) -> Generator[None]:
     try:
-        eventually(lambda: cluster_ready(cluster), "all nodes are ready")
-        for port in ports:
-            wait_ready(f"http://127.0.0.1:{port}")
-        before = pids()
-        subprocess.run(["bash", "-ec", lines], env=environment, check=True, timeout=120)
-        assert cluster_ready(cluster)
-        assert len(before) == 6
-        assert not set(pids()) & set(before)
-        vote_on_page(f"http://127.0.0.1:{first}", folder)
+        user.run("up", "cluster", "--detach", *flags)
+        yield
     finally:
-        up.terminate()
-        assert up.wait(60) in (0, 143)
+        user.run("down", "cluster")
 
 
 def cluster_ready(cluster: LocalCluster) -> bool:
     seen = [cluster.status(name) for name in cluster.names]
     return all(status is not None and status.ready for status in seen)
+
+
+def test_under_up_nodes_and_web_servers_are_restarted_one_by_one(tmp_path: Path) -> None:
+    [command] = re.findall(r"^quorate (node restart .*)$", GUIDE.read_text(), re.MULTILINE)
+    folder = tmp_path / "cluster"
+    cluster = LocalCluster(folder)
+    first = free_ports(3)
+    (folder / "web.toml").write_text(f'cluster = "cluster.toml"\nlisten = "127.0.0.1:{first}"\n')
+    user = User(tmp_path)
+
+    def pids() -> set[int]:
+        return {*running_nodes(folder).values(), *running_web_servers(folder).values()}
+
+    with detached_up(user, "--restart", "--web"):
+        eventually(lambda: cluster_ready(cluster), "all nodes are ready")
+        for port in range(first, first + 3):
+            wait_ready(f"http://127.0.0.1:{port}")
+        before = pids()
+        user.run(*shlex.split(command))
+        assert cluster_ready(cluster)
+        assert len(before) == len(pids()) == 6
+        assert not pids() & before
+        vote_on_page(f"http://127.0.0.1:{first}", folder)
+
+
+def test_the_only_node_of_a_plain_up_is_restarted_and_a_failure_is_explained(
+    tmp_path: Path,
+) -> None:
+    cluster = LocalCluster(tmp_path / "cluster", nodes=1)
+    user = User(tmp_path)
+    assert "quorate up cluster" in user.run("node", "restart", "n1", status=LOCAL_ERROR).stderr
+    with detached_up(user):
+        [node] = user.ask("node", "restart", "n1")["nodes"]
+        assert running_nodes(cluster.folder) == {"n1": node["pid"]}
+        assert not node["has_new_supervisor"]
+        assert cluster_ready(cluster)
+        assert "n1 is restarting" in (cluster.folder / "logs/up.log").read_text()
+
+        refusal = user.run("node", "restart", "n1", "--web", status=LOCAL_ERROR)
+        assert "leave out --web" in refusal.stderr
+        (cluster.folder / "nodes/n1/node.key").chmod(0o644)
+        assert "chmod 600" in user.run("node", "restart", "n1", status=NOT_DONE).stderr
+
+
+def test_a_node_that_is_not_ready_ends_the_restarts(tmp_path: Path) -> None:
+    cluster = LocalCluster(tmp_path / "cluster", nodes=2)
+    user = User(tmp_path)
+    with detached_up(user):
+        user.run("chaos", "kill", "n2")
+        failure = user.run("node", "restart", "n1", "n2", "--timeout", "1", status=NOT_DONE)
+        assert "n1 runs again, but is not ready" in failure.stderr
+        assert list(running_nodes(cluster.folder)) == ["n1"]
+        user.run("node", "restart", "n2")  # a node that is down is started
+
+
+def test_up_ends_when_its_folder_is_moved_and_runs_in_the_new_place(tmp_path: Path) -> None:
+    cluster = LocalCluster(User(tmp_path).at("old").folder / "cluster", nodes=1)
+    moved = User(tmp_path)
+    with detached_up(User(cluster.folder.parent), "--restart"):
+        cluster.folder.rename(tmp_path / "cluster")
+        try:
+            log = tmp_path / "cluster/logs/up.log"
+            eventually(lambda: "in its new place" in log.read_text(), "`up` says what to do")
+            assert not cluster.folder.exists()
+            moved.run("down", "cluster")
+            with detached_up(moved):
+                [node] = json.loads((tmp_path / "cluster/run.json").read_text())["nodes"]
+                assert running_nodes(tmp_path / "cluster") == {"n1": node["pid"]}
+        finally:
+            (tmp_path / "cluster").rename(cluster.folder)

@@ -1,10 +1,12 @@
 """`quorate node`: one node's process and data folder. `app.py` adds the commands of `member`.
 
-This package never imports the node's code, so each command runs the node's own program.
+This package never imports the node's code, so a command that needs it runs the node's own program.
 """
 
 import subprocess
 import sys
+from dataclasses import asdict
+from importlib.metadata import version
 from pathlib import Path
 from typing import Annotated, NoReturn
 
@@ -12,6 +14,7 @@ import typer
 
 from quorate_cli.options import prompts
 from quorate_cli.options.common import (
+    CLUSTER_VARIABLE,
     JsonOption,
     check_node_names,
     file_argument,
@@ -19,15 +22,24 @@ from quorate_cli.options.common import (
     folder_of,
     outer_settings,
 )
-from quorate_client import LocalError, QuorateError
+from quorate_cli.output import console
+from quorate_client import LocalError, Profile, QuorateError
 from quorate_common.process import replace_process
 from quorate_operations.processes.process_table import (
     check_command,
     node_command,
+    quorate_command,
     receipt_key_command,
 )
+from quorate_operations.supervisor.restart import (
+    READY_TIMEOUT_S,
+    RestartedNode,
+    check_supervisor,
+    restart_node,
+    restart_web_servers,
+)
 
-app = typer.Typer(help="Add, list or remove nodes, or run and check one.")
+app = typer.Typer(help="Add, list or remove nodes, or run, restart and check one.")
 
 ConfigOption = Annotated[
     Path | None,
@@ -66,6 +78,78 @@ def node_run(
     config = _config_path(ctx, config, cluster, name)
     sys.stdout.flush()
     replace_process(node_command(config))
+
+
+@app.command("restart")
+def node_restart(  # noqa: PLR0913 - one argument per option
+    ctx: typer.Context,
+    names: Annotated[
+        list[str] | None,
+        typer.Argument(metavar="[NAME]...", help="The nodes, in order.", show_default=False),
+    ] = None,
+    *,
+    cluster: Annotated[
+        Path | None,
+        file_option(
+            "--cluster", f"The cluster's folder. Default: ${CLUSTER_VARIABLE} or ./cluster.", "DIR"
+        ),
+    ] = None,
+    web: Annotated[
+        bool,
+        typer.Option(
+            "--web", help="Then restart each web server. For that, `up` must have --restart."
+        ),
+    ] = False,
+    timeout: Annotated[
+        int,
+        typer.Option(
+            "--timeout", metavar="SECONDS", min=1, help="How long to wait until each is ready."
+        ),
+    ] = int(READY_TIMEOUT_S),
+    as_json: JsonOption = False,
+) -> None:
+    """Restart nodes of `quorate up` or `start` gracefully, one at a time.
+
+    Each node finishes its calls, starts with the version that is installed now, and must be ready
+    before the next one stops. A node that is down is started. Exits with 4 if a node does not
+    become ready, and leaves the later ones alone.
+
+    Example: quorate node restart n1
+
+    Example: quorate node restart n1 n2 n3 --web --cluster cluster
+    """
+    names = names or []
+    if not names and not web:
+        raise typer.BadParameter("name a node, such as n1, or give --web")
+    directory = folder_of(cluster or outer_settings(ctx).folder())
+    check_node_names(directory, names, "NAME")
+    profile = Profile.load(directory)
+    check_supervisor(directory, web=web)
+
+    nodes: list[RestartedNode] = []
+    for name in names:
+        node = restart_node(directory, profile, name, timeout)
+        nodes.append(node)
+        if not as_json:
+            _print_restarted(directory, node)
+    pages = restart_web_servers(directory, timeout) if web else {}
+    document = {"nodes": [asdict(node) for node in nodes], "pages": pages}
+    lines = [f"the web server at {address} is back (pid {pid})" for address, pid in pages.items()]
+    console.print_result(document, *lines, as_json=as_json)
+
+
+def _print_restarted(directory: Path, node: RestartedNode) -> None:
+    runs = f", version {node.version}" if node.version else ""
+    console.print_line(f"{node.name} is ready again (pid {node.pid}{runs})")
+    if node.has_new_supervisor:
+        stop = quorate_command("down", directory)
+        console.print_note(f"a new `quorate up` runs in the background; to stop: {stop}")
+    own_version = version("quorate")
+    if node.version not in ("", own_version):
+        console.warn(
+            f"this command is version {own_version}, but `quorate up` runs from another"
+            " installation. To upgrade the nodes, install the new version there"
+        )
 
 
 @app.command("check")

@@ -104,13 +104,15 @@ def _as_text(line: str) -> str:
 EXIT_CONFIG = 6  # a restart would fail the same way; see `quorate-node --help`
 EXIT_REMOVED = 72  # the node was removed from the cluster
 EXIT_TEMPORARY = 75  # the node could not start, but a later attempt may succeed
+EXIT_STUCK = 76  # the watchdog of a node or a web server has ended it
 _MEANINGS = {  # of a node's exit statuses
     70: "it stopped itself rather than go on with a state that may be wrong",
     74: "its disk refused to write: full, or failing",
     EXIT_TEMPORARY: "it can't start yet",
+    EXIT_STUCK: "it was stuck for a minute, and ended itself",
 }
 CLEAN_EXIT = "exit status 0"  # `ProcessExit.how` of a node that was stopped on request
-_LOG_PREFIX = re.compile(r"(error: |\S+ \S+ CRITICAL \S+: )(this node stops: )?")
+_LOG_PREFIX = re.compile(r"(error: |\S+ \S+ CRITICAL \S+: )(?P<stops>this node stops: )?")
 """The words before the reason, in the last line of a node that has failed."""
 
 
@@ -127,6 +129,12 @@ class ProcessExit:
         prefix = _LOG_PREFIX.match(self.last_line)
         reason = self.last_line[prefix.end() :] if prefix else self.last_line
         return reason or self.how
+
+    @property
+    def has_stopped_itself(self) -> bool:
+        """Whether the last line is that of a node which had started, and then had to stop."""
+        prefix = _LOG_PREFIX.match(self.last_line)
+        return prefix is not None and prefix["stops"] is not None
 
     @property
     def error_line(self) -> str:

@@ -2,7 +2,7 @@
 
 Start with `up`. It checks the folder (`before_start`), and then runs the nodes (`run`) and the web
 servers (`services`), reporting `events`. While it runs, `new_nodes` and `start_requests` start
-further nodes. `down` stops everything from another process.
+further nodes. From another process, `restart` restarts a node, and `down` stops everything.
 """
 
 from quorate_operations.supervisor.down import Shutdown, shut_down, stop_leftovers

@@ -66,7 +66,7 @@ def stop_leftovers(directory: Path, *, grace_s: float = GRACE_S) -> Shutdown:
         nodes = {name: pid for name, (pid, _) in node_processes.items()}
         pages = {listen: pid for listen, (pid, _) in web_processes.items()}
         _check_may_signal(directory, nodes | pages)
-        _stop_all(node_processes | web_processes, grace_s)
+        stop_processes(node_processes | web_processes, grace_s)
         RunFile(directory).remove()
     return Shutdown(None, nodes, pages)
 
@@ -112,7 +112,7 @@ def _block_supervisor(directory: Path) -> Generator[None]:
         yield
 
 
-def _stop_all(processes: Mapping[str, tuple[int, ProcessHandle]], grace_s: float) -> None:
+def stop_processes(processes: Mapping[str, tuple[int, ProcessHandle]], grace_s: float) -> None:
     """Send SIGTERM to all, and SIGKILL to those that outlast `grace_s`. Raises NotDone."""
     deadline = time.monotonic() + grace_s
     for _, process in processes.values():

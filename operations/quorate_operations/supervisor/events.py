@@ -50,6 +50,18 @@ class Died:
 
 
 @dataclass(frozen=True, slots=True)
+class Restarting:
+    """A node has stopped for `quorate node restart`, and is started again at once."""
+
+    style: ClassVar[str] = ""
+    name: str
+
+    @property
+    def line(self) -> str:
+        return f"{self.name} is restarting, as requested"
+
+
+@dataclass(frozen=True, slots=True)
 class Unfit:
     """A process exited because of its configuration or data, and is not restarted."""
 
@@ -226,6 +238,7 @@ class Opened:
 Event = (
     Started
     | Died
+    | Restarting
     | Unfit
     | Left
     | Unrecorded

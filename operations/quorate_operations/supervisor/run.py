@@ -12,21 +12,27 @@ Rule 6: a node that exits with status 72 was removed from the cluster. It is nei
 counted.
 Rule 7: `--replace` is passed only at a node's first start, because the operator judged the folder
 as it was then.
+Rule 8: a node that was stuck (status 76), or stopped for `quorate node restart`, is restarted with
+or without `restart`.
+Rule 9: if the cluster's folder is moved, deleted or replaced, the supervisor fails. It starts and
+creates nothing at the old place. This overrides rule 2.
 """
 
 import asyncio
 import time
 from collections.abc import Callable, Collection, Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import Self
 
 from quorate_client import LocalError, Node, NotDone, Profile
-from quorate_operations.cluster_folder import is_joining
+from quorate_operations.cluster_folder import NODES, is_joining
 from quorate_operations.processes.process_table import node_command, quorate_command
 from quorate_operations.processes.run_file import RunEntry, RunFile
 from quorate_operations.processes.spawn import (
     EXIT_CONFIG,
     EXIT_REMOVED,
+    EXIT_STUCK,
     EXIT_TEMPORARY,
     GRACE_S,
     ChildProcess,
@@ -38,11 +44,13 @@ from quorate_operations.supervisor.events import (
     Died,
     Event,
     Left,
+    Restarting,
     Started,
     Stopped,
     Unfit,
     Unrecorded,
 )
+from quorate_operations.supervisor.folder_watch import FolderWatch
 
 MIN_BACKOFF_S = 1.0
 MAX_BACKOFF_S = 30.0
@@ -66,6 +74,12 @@ class Backoff:
 
 LOGS = "logs"
 MAINTENANCE_INTERVAL_S = 5.0
+FOLDER_POLL_S = 0.5
+
+
+def restart_request(directory: Path, name: str, pid: int) -> Path:
+    """Return the file that asks for a node's restart once the process `pid` has exited."""
+    return directory / NODES / name / f"restart-requested-{pid}"
 
 
 class RunFiles:
@@ -74,9 +88,10 @@ class RunFiles:
     Rule 1: `run.json` always lists what runs, and is removed when nothing does.
     Rule 2: if it cannot be written, the outdated file is removed. That is reported once, and it is
     written again as soon as possible.
+    Rule 3: nothing is written unless the folder `is_in_place`.
     """
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 - injected dependencies
         self,
         directory: Path,
         profile: Profile,
@@ -84,7 +99,9 @@ class RunFiles:
         report: Callable[[Event], None],
         *,
         interval_s: float = MAINTENANCE_INTERVAL_S,
+        is_in_place: Callable[[], bool] = lambda: True,
     ) -> None:
+        self._is_in_place = is_in_place
         self._directory = directory
         self._cluster_id = profile.cluster_id
         self.nodes = profile.nodes
@@ -102,6 +119,8 @@ class RunFiles:
 
     def update(self) -> None:
         """Write `run.json`."""
+        if not self._is_in_place():
+            return
         entries = [
             RunEntry(
                 name=node.name,
@@ -178,7 +197,10 @@ class Supervisor:
         self._command = command or self._node_command
         self._backoff = backoff
         self._grace_s = grace_s
-        self._run_files = RunFiles(self._directory, profile, self._pid_of, report)
+        self._folder = FolderWatch(self._directory)
+        self._run_files = RunFiles(
+            self._directory, profile, self._pid_of, report, is_in_place=self._folder.is_in_place
+        )
         self._processes: dict[str, ChildProcess] = {}
         # A node's event is cleared while `kill` holds it down.
         self._released = {node.name: asyncio.Event() for node in profile.nodes}
@@ -204,9 +226,10 @@ class Supervisor:
         await self._stop()
 
     async def failed(self) -> None:
-        """Return once every node is permanently down. Raises LocalError or NotDone by rule 3."""
+        """Return once every node is permanently down. Raises an error by rules 3 and 9."""
         while pending := [task for task in self._tasks.values() if not task.done()]:
-            await asyncio.wait(pending, return_when=asyncio.FIRST_COMPLETED)
+            await asyncio.wait(pending, timeout=FOLDER_POLL_S, return_when=asyncio.FIRST_COMPLETED)
+            self._folder.check()
             for task in self._tasks.values():
                 if task.done():
                     task.result()
@@ -263,6 +286,7 @@ class Supervisor:
         return node_command(self._directory / "nodes" / node.name / "node.toml")
 
     async def _start(self, node: Node) -> None:
+        self._folder.check()
         flags = [REPLACE] if node.name in self._to_replace else []
         command = [*self._command(node), *flags]
         process = await start_process(command, self._run_files.log(node.name))
@@ -278,14 +302,28 @@ class Supervisor:
             began = time.monotonic()
             exited = await self._processes[node.name].wait()
             self._run_files.update()
+            if not self._folder.is_in_place():
+                return  # `failed` reports it, once for all nodes
+            is_requested = self._take_restart_request(node.name)
             if exited.returncode in self._final_statuses:
                 self._give_up(node, exited)
                 return
+            if is_requested:
+                self._report(Restarting(node.name))
+                await self._restart_node(node, backoff)
+                continue
             delay_s = backoff.delay_s(time.monotonic() - began)
             will_restart = await self._await_restart(node, exited, delay_s)
             if not will_restart:
                 return
             await self._restart_node(node, backoff)
+
+    def _take_restart_request(self, name: str) -> bool:
+        """Return whether the restart of a node that has exited was requested."""
+        with suppress(OSError):
+            restart_request(self._directory, name, self._processes[name].pid).unlink()
+            return True
+        return False
 
     async def _restart_node(self, node: Node, backoff: Backoff) -> None:
         """Start a node, retrying while the machine is out of disk space or processes."""
@@ -317,6 +355,8 @@ class Supervisor:
             self._report(Unfit(node.name, why, to_do))
         elif exited.returncode == EXIT_TEMPORARY:
             raise NotDone(f"{node.name} did not start: {why.rstrip('.')}; {to_do}")
+        elif exited.has_stopped_itself:
+            raise LocalError(f"{node.name} has stopped: {why}")
         else:
             raise LocalError(f"{node.name} did not start: {why}")
 
@@ -324,7 +364,8 @@ class Supervisor:
         """Report a death and wait for the restart. Returns False if there will be none."""
         released = self._released[node.name]
         is_held = not released.is_set()
-        restart_in_s = delay_s if self._restart and not is_held else None
+        will_restart = self._restart or exited.returncode == EXIT_STUCK
+        restart_in_s = delay_s if will_restart and not is_held else None
         self._report(Died(node.name, exited.how, exited.error_line, restart_in_s))
         if is_held:
             await released.wait()
@@ -354,6 +395,7 @@ class Supervisor:
             for process in running:
                 process.kill()
             self._run_files.remove()
+            self._folder.close()
         self._report(Stopped())
 
     async def _kill_when_hurried(self, running: Sequence[ChildProcess]) -> None:

@@ -1,6 +1,7 @@
 """Supervising the services beside the nodes: the web servers and the desk.
 
 A service that fails stops nothing else. One that exits because of its settings is not restarted.
+One that was stuck is always restarted.
 """
 
 import asyncio
@@ -12,6 +13,7 @@ from quorate_client import LocalError
 from quorate_operations.processes.process_table import Service
 from quorate_operations.processes.spawn import (
     EXIT_CONFIG,
+    EXIT_STUCK,
     ChildProcess,
     ProcessExit,
     rotate_log,
@@ -36,6 +38,7 @@ async def _supervise(server: Service, report: Callable[[Event], None], *, restar
     backoff = Backoff()
     while True:
         began = time.monotonic()
+        will_restart = restart
         try:
             process = await start_process(server.command, _log(server))
             report(Started(server.name, process.pid))
@@ -47,9 +50,10 @@ async def _supervise(server: Service, report: Callable[[Event], None], *, restar
             if exited.returncode == EXIT_CONFIG:
                 report(Unfit(server.name, exited.reason))
                 return
+            will_restart = restart or exited.returncode == EXIT_STUCK
             how = exited.how
             error_line = exited.error_line
-        restart_in_s = backoff.delay_s(time.monotonic() - began) if restart else None
+        restart_in_s = backoff.delay_s(time.monotonic() - began) if will_restart else None
         report(Died(server.name, how, error_line, restart_in_s))
         if restart_in_s is None:
             return

@@ -142,14 +142,15 @@ def _await_listener(directory: Path, node: Node, deadline: float) -> None:
         if node.name not in running_nodes(directory):
             reason = last_line(directory / LOGS / f"{node.name}.log").removeprefix("error: ")
             raise NotDone(f"{node.name} did not start: {reason}")
-        if _is_listening(node):
+        if is_listening(node.client):
             return
         _sleep_before(deadline, f"{node.name} runs, but does not listen at {node.client}")
 
 
-def _is_listening(node: Node) -> bool:
+def is_listening(address: str) -> bool:
+    """Return whether a connection to `host:port` is accepted."""
     try:
-        socket.create_connection(split_address(node.client), timeout=1.0).close()
+        socket.create_connection(split_address(address), timeout=1.0).close()
     except OSError:
         return False
     return True

@@ -3,6 +3,7 @@
 import asyncio
 import json
 import os
+import shutil
 import signal
 import sys
 from collections.abc import Callable, Sequence
@@ -17,9 +18,18 @@ from quorate_client.errors import LocalError, NotDone
 from quorate_client.profile import Node, Profile
 from quorate_operations.cluster_folder import BOOTSTRAP_MARKER
 from quorate_operations.processes.process_table import WebServer, running_web_servers, web_servers
+from quorate_operations.processes.tasks import running as running_tasks
 from quorate_operations.provision import plan_cluster, provision
 from quorate_operations.supervisor import new_nodes, run
-from quorate_operations.supervisor.events import Died, Event, Left, Started, Stopped, Unfit
+from quorate_operations.supervisor.events import (
+    Died,
+    Event,
+    Left,
+    Restarting,
+    Started,
+    Stopped,
+    Unfit,
+)
 from quorate_operations.supervisor.run import Backoff, Supervisor
 from quorate_operations.supervisor.services import supervise_web_servers
 from support.nodes.cluster import eventually
@@ -554,3 +564,93 @@ def test_a_missing_web_toml_is_explained(folder: Path) -> None:
     (folder / "web.toml").unlink()
     with pytest.raises(LocalError, match=r'create it with the line: cluster = "cluster.toml"'):
         web_servers(folder, 1)
+
+
+STUCK_ONCE = DIES_ONCE.replace("'out of luck'", "76")
+
+
+async def test_a_stuck_node_is_restarted_without_the_restart_option(tmp_path: Path) -> None:
+    events = Events()
+    async with supervisor(tmp_path, events, STUCK_ONCE, str(tmp_path / "mark")) as running:
+        event = await events.wait_for(died)
+        assert "it was stuck for a minute, and ended itself); back in" in event.line
+        await events.wait_for(started, times=3)
+        assert running.running("n1")
+
+
+async def test_a_stuck_web_server_is_restarted_without_the_restart_option(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(run, "MIN_BACKOFF_S", 0.0)
+    command = [sys.executable, "-c", STUCK_ONCE, str(tmp_path / "mark")]
+    monkeypatch.setattr(WebServer, "command", command)
+    events = Events()
+    servers = [WebServer(tmp_path, "127.0.0.1:1")]
+    async with running_tasks([supervise_web_servers(servers, events, restart=False)]):
+        event = await events.wait_for(died)
+        assert "it was stuck for a minute, and ended itself); back in" in event.line
+        await events.wait_for(started, times=2)
+
+
+async def test_a_restart_request_restarts_only_the_process_that_it_names(tmp_path: Path) -> None:
+    (tmp_path / "nodes/n1").mkdir(parents=True)
+    events = Events()
+    async with supervisor(tmp_path, events, NODE_SLEEPS):
+        first_pid = events.pids()[0]
+        request = run.restart_request(tmp_path, "n1", first_pid)
+        request.touch()
+        os.kill(first_pid, signal.SIGTERM)
+        await events.wait_for(started, times=3)
+        assert events[2] == Restarting("n1")
+        assert not request.exists()
+
+        request.touch()
+        os.kill(events.pids()[2], signal.SIGTERM)
+        assert await events.wait_for(died) == Died("n1", "SIGTERM", "", None)
+
+
+def move_away(folder: Path) -> None:
+    folder.rename(folder.with_name("moved"))
+
+
+def make_empty(folder: Path) -> None:
+    shutil.rmtree(folder)
+    folder.mkdir()
+
+
+def replace_by_copy(folder: Path) -> None:
+    move_away(folder)
+    (folder / "nodes").mkdir(parents=True)
+
+
+@pytest.mark.parametrize("has_died", [False, True])
+@pytest.mark.parametrize("displace", [move_away, shutil.rmtree, make_empty, replace_by_copy])
+async def test_the_supervisor_fails_and_creates_nothing_when_its_folder_is_displaced(
+    tmp_path: Path,
+    monkeypatch: pytest.MonkeyPatch,
+    displace: Callable[[Path], None],
+    *,
+    has_died: bool,
+) -> None:
+    monkeypatch.setattr(run, "FOLDER_POLL_S", 0.01)
+    folder = tmp_path / "cluster"
+    (folder / "nodes").mkdir(parents=True)
+    events = Events()
+    async with supervisor(folder, events, NODE_SLEEPS, restart=True) as running:
+        displace(folder)
+        left = list(folder.glob("*"))
+        if has_died:
+            os.kill(events.pids()[0], signal.SIGKILL)
+            await asyncio.to_thread(eventually, lambda: not running.supervises("n1"), "it ends")
+        assert list(folder.glob("*")) == left
+        with pytest.raises(LocalError, match=r"nodes was .* start Quorate again in its new place"):
+            await running.failed()
+    assert len(events.pids()) == 2
+    assert gone(events.pids())
+
+
+async def test_a_node_that_stops_itself_is_not_said_to_have_failed_to_start(tmp_path: Path) -> None:
+    stops = "print('2027-01-01 12:00:00 CRITICAL raft: this node stops: data was moved'); exit(6)"
+    async with supervisor(tmp_path, Events(), stops) as running:
+        with pytest.raises(LocalError, match=r"^n1 has stopped: data was moved$"):
+            await running.failed()
