@@ -405,6 +405,29 @@ def test_status_names_the_nodes_that_block_a_newer_format(
     assert [(n["reads_format"], n["format"]) for n in document["nodes"][:2]] == [(3, 2)] * 2
 
 
+def test_status_shows_a_hold_and_its_problems(terminal: Terminal) -> None:
+    old = NodeStatus(reachable=True, ready=True, version="0.6.0", reads_format=8, format=8)
+    held = NodeStatus(reachable=True, ready=True, version="0.7.0", reads_format=9, format=8)
+    held.hold.problem = "hold.toml is not valid TOML"
+    for name, node in (("n1", held), ("n2", old)):
+        node.name = name
+        node.clock_offset.CopyFrom(Duration())
+    report_everywhere(terminal.cluster, [held, old, NodeStatus(name="n3")])
+    out, _ = terminal.ask("status")
+    assert "the upgrade is held at format 8 by n1" in out
+    assert "n1: hold.toml is not valid TOML" in out
+    assert "n2 still runs 0.6.0" in out
+    assert "switched on" not in out
+    document = json.loads(terminal.ask("status", "--json")[0])
+    assert [node["max_format"] for node in document["nodes"][:2]] == [8, None]
+    assert document["hold"] == {
+        "max_format": 8,
+        "nodes": ["n1"],
+        "too_late": False,
+        "problems": {"n1": "hold.toml is not valid TOML"},
+    }
+
+
 def test_common_options_work_before_and_after_the_command(terminal: Terminal) -> None:
     out, _ = terminal.run(*terminal.cluster.flags, "--json", "election", "list")
     assert json.loads(out) == []
