@@ -140,8 +140,7 @@ def test_an_upgrade_under_load_is_held_taken_back_and_finished(tmp_path, monkeyp
         assert set(ballots.answers.values()) == {COUNTED}
         assert ballots.wrong == []
         eventually(lambda: len(digests(today)) == 1, "all nodes have the same state")
-        elections = today.ask("election", "list")
-        assert sum(election["ballots_cast"] for election in elections) == len(ballots.answers)
+        assert today.ask("backup", "--check", "finished.backup")["ballots"] == len(ballots.answers)
 
     restore(former, "held.backup", "taken-back")
     with former.cluster("taken-back"):

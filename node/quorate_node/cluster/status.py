@@ -114,6 +114,10 @@ class StatusReporter:
         """Hold a copy of the current state. Raises NotCommitted."""
         return current_state(self.replica, self._clock_us, timeout_s)
 
+    def is_upgrade_held(self) -> bool:
+        """Return whether a member holds the cluster at its current data format."""
+        return self.is_held(self.replica.status.configuration.format)
+
     def not_ready_reason(self) -> str:
         """Return why this node should not get ballots now, or "" if it is ready."""
         if self.stopping:

@@ -309,7 +309,7 @@ class BackupService(backup_pb2_grpc.BackupServiceServicer):
             members=copy.members,
             forgotten=copy.state.forgotten,
             plain_election_open=copy.has_open_plain_election,
-            upgrade_held=self._reporter.is_held(self._reporter.replica.status.configuration.format),
+            upgrade_held=self._reporter.is_upgrade_held(),
         )
 
 

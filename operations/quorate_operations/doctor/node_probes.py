@@ -135,7 +135,7 @@ async def _probe(listener: Listener, profile: Profile, timeout_s: float) -> List
     tls = _tls_settings(listener, profile)
     try:
         diagnosis = await diagnose(
-            listener.address, tls, typed=False, handshake_timeout_s=timeout_s
+            listener.address, tls, typed=False, handshake_timeout_s=timeout_s, node=listener.node
         )
     except ValueError as error:  # the address or the CA file is invalid
         diagnosis = Diagnosis(str(error))

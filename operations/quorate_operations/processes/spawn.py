@@ -25,6 +25,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from quorate_client import LocalError
+from quorate_common.watchdog import EXIT_STUCK
 
 MAX_LOG_BYTES = 10 * 2**20  # for the log and for its rotated copy
 _TAIL_BYTES = 8192  # searched for the last line
@@ -104,7 +105,6 @@ def _as_text(line: str) -> str:
 EXIT_CONFIG = 6  # a restart would fail the same way; see `quorate-node --help`
 EXIT_REMOVED = 72  # the node was removed from the cluster
 EXIT_TEMPORARY = 75  # the node could not start, but a later attempt may succeed
-EXIT_STUCK = 76  # the watchdog of a node or a web server has ended it
 _MEANINGS = {  # of a node's exit statuses
     70: "it stopped itself rather than go on with a state that may be wrong",
     74: "its disk refused to write: full, or failing",

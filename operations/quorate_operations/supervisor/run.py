@@ -26,13 +26,13 @@ from pathlib import Path
 from typing import Self
 
 from quorate_client import LocalError, Node, NotDone, Profile
+from quorate_common.watchdog import EXIT_STUCK
 from quorate_operations.cluster_folder import NODES, is_joining
 from quorate_operations.processes.process_table import node_command, quorate_command
 from quorate_operations.processes.run_file import RunEntry, RunFile
 from quorate_operations.processes.spawn import (
     EXIT_CONFIG,
     EXIT_REMOVED,
-    EXIT_STUCK,
     EXIT_TEMPORARY,
     GRACE_S,
     ChildProcess,

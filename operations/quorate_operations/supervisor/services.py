@@ -10,10 +10,10 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from quorate_client import LocalError
+from quorate_common.watchdog import EXIT_STUCK
 from quorate_operations.processes.process_table import Service
 from quorate_operations.processes.spawn import (
     EXIT_CONFIG,
-    EXIT_STUCK,
     ChildProcess,
     ProcessExit,
     rotate_log,

@@ -30,6 +30,9 @@ class Node:
         self.machine.given(*(register(f"voter {number:04}") for number in range(2000)))
         self.machine.read(NOON)
 
+    def is_upgrade_held(self) -> bool:
+        return False
+
     @asynccontextmanager
     async def copy(self, _timeout_s: float) -> AsyncGenerator[StateCopy]:
         yield StateCopy(7, 2, NOON, self.machine.state.freeze())
