@@ -1,8 +1,8 @@
-"""Ends a server whose event loop is stuck, so that its supervisor starts a new one.
+"""Ends a server whose event loop or worker thread is stuck, so that it is restarted.
 
 A call to a disk has no timeout of its own. The watchdog gives every such wait a limit.
 
-Rule 1: a loop is stuck if it has run none of the watchdog's callbacks for `STUCK_TICKS` ticks.
+Rule 1: a thread is stuck if it has run none of the watchdog's callbacks for `STUCK_TICKS` ticks.
 Rule 2: ticks are counted, and no clock is read. So a pause or a sleep of the whole process counts
 as one tick, however long it lasts.
 Rule 3: the watchdog itself waits for nothing. It opens no file, not even for a stack's source
@@ -26,18 +26,21 @@ EXIT_STUCK = 76
 TICK_S = 1.0
 STUCK_TICKS = 60
 
+CallSoon = Callable[[Callable[[], None]], object]
+"""Has the watched thread call a function. It is called in the watchdog's thread."""
+
 
 @contextmanager
 def watchdog(
-    name: str, loop: asyncio.AbstractEventLoop, progress: Callable[[], object] = lambda: None
+    name: str, call_soon: CallSoon, progress: Callable[[], object] = lambda: None
 ) -> Generator[None]:
-    """Watch a loop within a block. `name` is for the log, as in "the event loop".
+    """Watch a thread within a block. `name` is for the log, as in "the event loop".
 
-    A change in the value of `progress` also shows that the loop is not stuck. It is for long work
-    that blocks the loop, and is called in the watchdog's thread.
+    A change in the value of `progress` also shows that the thread is not stuck. It is for long
+    work that keeps the thread from calling back.
     """
     stopped = threading.Event()
-    watch = partial(_watch, name, loop, progress, stopped)
+    watch = partial(_watch, name, call_soon, progress, stopped)
     thread = threading.Thread(target=watch, name="watchdog", daemon=True)
     thread.start()
     try:
@@ -49,13 +52,13 @@ def watchdog(
 
 async def watched(serving: Awaitable[None]) -> None:
     """Run a server's main coroutine under a watchdog."""
-    with watchdog("the event loop", asyncio.get_running_loop()):
+    with watchdog("the event loop", asyncio.get_running_loop().call_soon_threadsafe):
         await serving
 
 
 def _watch(
     name: str,
-    loop: asyncio.AbstractEventLoop,
+    call_soon: CallSoon,
     progress: Callable[[], object],
     stopped: threading.Event,
 ) -> None:
@@ -63,8 +66,8 @@ def _watch(
     last_progress = progress()
     silent_ticks = 0
     while silent_ticks < STUCK_TICKS:
-        with suppress(RuntimeError):  # the loop is closed, and the block is about to end
-            loop.call_soon_threadsafe(answered.set)
+        with suppress(RuntimeError):  # the thread has ended, and the block is about to
+            call_soon(answered.set)
         if stopped.wait(TICK_S):
             return
         current_progress = progress()

@@ -11,8 +11,9 @@ from contextlib import ExitStack, suppress
 from urllib.request import urlopen
 
 import pytest
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
-from quorate_client import CastBallotOutcome, Profile, QuorateError
+from quorate_client import CastBallotOutcome, Client, Profile, QuorateError
 from quorate_common.watchdog import EXIT_STUCK
 from support.disks.displacing import aside, delete, empty, move, replace_with_copy
 from support.nodes.cluster import TIMEOUT_S, LocalCluster, eventually, free_ports
@@ -269,6 +270,30 @@ def test_a_stuck_node_exits_and_says_where(tmp_path, thread, call, name):
         assert cluster.wait_exit("n1") == EXIT_STUCK
         assert f"{name} was stuck" in last_line(cluster, "n1")
         assert "sitecustomize.py" in cluster.log("n1").read_text()
+
+
+@extended
+@pytest.mark.parametrize(
+    ("thread", "name"),
+    [("receipts", "the receipts thread"), ("raft-background_0", "the snapshot thread")],
+)
+def test_a_node_exits_when_a_worker_thread_is_stuck(tmp_path, thread, name):
+    cluster = LocalCluster(tmp_path / "c", nodes=1)
+    (cluster.folder / "hang").touch()
+    site = HANGING_HOST.format(thread=thread, call="fdatasync", flag=cluster.folder / "hang")
+    (cluster.folder / "sitecustomize.py").write_text(site)
+    settings = (f"PYTHONPATH={cluster.folder}", "QUORATE_NODE_RAFT__SNAPSHOT_ENTRIES=10")
+    cluster.start("n1", prefix=("env", *settings))
+    with ExitStack() as stack:
+        stack.push(cluster)
+        # A new node begins its signed log at once, and writes a snapshot after ten entries.
+        eventually(lambda: cluster.status("n1"), "the node answers")
+        with suppress(QuorateError), Client(cluster.folder, timeout_s=2) as client:
+            for number in range(10):
+                key = Ed25519PrivateKey.generate().public_key()
+                client.register_voter(f"voter {number}", group="members", key=key)
+        assert cluster.wait_exit("n1") == EXIT_STUCK
+    assert f"{name} was stuck" in last_line(cluster, "n1")
 
 
 @extended

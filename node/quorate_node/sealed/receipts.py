@@ -21,7 +21,7 @@ import asyncio
 from asyncio import FIRST_COMPLETED
 from collections import OrderedDict, deque
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
-from contextlib import suppress
+from contextlib import AbstractContextManager, suppress
 from functools import lru_cache, partial
 from itertools import islice
 from queue import SimpleQueue
@@ -30,6 +30,7 @@ from typing import Generic, NamedTuple, NoReturn, TypeVar
 
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
+from quorate_common.watchdog import watchdog
 from quorate_node.cluster.peer_rpc import SIGN_BALLOTS, PeerRpc, RpcHandler
 from quorate_node.sealed.receipt_key import FOLDER
 from quorate_node.sealed.signed_log import SignedLog
@@ -62,11 +63,19 @@ class WorkerThread:
 
     async def do(self, work: Callable[[], T]) -> T:
         """Run `work` in the thread and return its result. Cancelled work is not started."""
-        if not self._thread.is_alive():
-            self._thread.start()
+        self._start()
         future: asyncio.Future[T] = self._loop.create_future()
         self._work.put(partial(self._run_one, work, future))
         return await future
+
+    def watched(self) -> AbstractContextManager[None]:
+        """Return the watchdog for this thread."""
+        self._start()
+        return watchdog(f"the {self._thread.name} thread", self._work.put)
+
+    def _start(self) -> None:
+        if not self._thread.is_alive():
+            self._thread.start()
 
     def _run(self) -> None:
         while True:
@@ -314,15 +323,16 @@ class ReceiptSigner:
 
     async def run(self) -> None:
         """Write queued ballots to the signed log, until cancelled."""
-        while True:
-            await self._arrived.wait()
-            # Wait, so that more ballots share a write. An election's first ballots do not wait,
-            # because `flush` also loads the definition that `EagerSigner` needs.
-            if self._unlogged and self._unlogged[0].election in self.definitions:
-                await next_tick(FLUSH_INTERVAL_S)
-            self._arrived.clear()
-            self._is_notified = False  # before the flush, so that later ballots notify again
-            await self.flush()
+        with self._worker.watched():
+            while True:
+                await self._arrived.wait()
+                # Wait, so that more ballots share a write. An election's first ballots do not wait,
+                # because `flush` also loads the definition that `EagerSigner` needs.
+                if self._unlogged and self._unlogged[0].election in self.definitions:
+                    await next_tick(FLUSH_INTERVAL_S)
+                self._arrived.clear()
+                self._is_notified = False  # before the flush, so that later ballots notify again
+                await self.flush()
 
     async def flush(self) -> None:
         """Return when all ballots that were applied so far are on disk."""

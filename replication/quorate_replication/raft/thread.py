@@ -4,7 +4,8 @@
 each request over to it in the Raft thread.
 
 Calls and callbacks cross threads with `call_soon_threadsafe`, so a slow disk and a slow client do
-not block each other. A watchdog ends the process if the Raft thread is stuck.
+not block each other. A watchdog ends the process if the Raft thread, or the thread for its
+slow jobs, is stuck.
 """
 
 import asyncio
@@ -16,7 +17,7 @@ import time
 import traceback
 from collections.abc import Callable, Coroutine, Generator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, contextmanager
+from contextlib import AbstractContextManager, ExitStack, contextmanager
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -125,13 +126,15 @@ class RaftEngine(Generic[S]):
         self._thread.start()
         # Loading a large snapshot blocks the loop. Unlike a wait for the disk, it uses the CPU.
         cpu_clock = time.pthread_getcpuclockid(self._thread.ident or 0)
+        call_soon = self._loop.call_soon_threadsafe
         try:
-            with watchdog(_THREAD_NAME, self._loop, partial(time.clock_gettime_ns, cpu_clock)):
+            with watchdog(_THREAD_NAME, call_soon, partial(time.clock_gettime_ns, cpu_clock)):
                 await self._run_in_thread(self._driver.start())
         except BaseException:
             await self._end_thread()
             raise
-        self._watching.enter_context(watchdog(_THREAD_NAME, self._loop))
+        self._watching.enter_context(watchdog(_THREAD_NAME, call_soon))
+        self._watching.enter_context(self._background.watched())
 
     async def stop(self) -> None:
         await self._run_in_thread(self._driver.stop())
@@ -222,6 +225,11 @@ class _Worker(JobRunner):
         self._on_failure = on_failure
         self._pool = ThreadPoolExecutor(1, thread_name_prefix="raft-background")
         self._closed = False
+        self._steps = 0
+
+    def watched(self) -> AbstractContextManager[None]:
+        """Return the watchdog for this thread. A job may take long, but none of its steps."""
+        return watchdog("the snapshot thread", self._pool.submit, lambda: self._steps)
 
     def run(self, job: Job[T], done: Callable[[T], None]) -> None:
         self._pool.submit(self._run, job, done)
@@ -230,6 +238,7 @@ class _Worker(JobRunner):
         try:
             while not self._closed:
                 next(job)  # raises StopIteration with the result
+                self._steps += 1
             job.close()
         except StopIteration as end:
             post(self._loop, self._on_done, partial(done, end.value))

@@ -3,7 +3,6 @@
 import asyncio
 import threading
 from itertools import count
-from unittest.mock import Mock
 
 import pytest
 
@@ -26,7 +25,7 @@ def exited(monkeypatch):
     return event
 
 
-def run_for_ticks(loop, progress):
+def run_for_ticks(call_soon, progress):
     """Watch a loop for twice as many ticks as a stuck one gets."""
     ticks = threading.Semaphore(0)
 
@@ -34,7 +33,7 @@ def run_for_ticks(loop, progress):
         ticks.release()
         return progress()
 
-    with watchdog("the loop", loop, count_tick):
+    with watchdog("the loop", call_soon, count_tick):
         for _ in range(2 * STUCK_TICKS):
             assert ticks.acquire(timeout=30)
 
@@ -43,7 +42,7 @@ async def test_a_stuck_loop_ends_the_process_and_its_stack_is_logged(exited, cap
     def wait_for_the_disk():
         assert exited.wait(30)
 
-    with watchdog("the loop", asyncio.get_running_loop()):
+    with watchdog("the loop", asyncio.get_running_loop().call_soon_threadsafe):
         wait_for_the_disk()
     assert exited.status == EXIT_STUCK
     assert "in wait_for_the_disk" in caplog.text
@@ -57,10 +56,10 @@ def test_a_loop_that_answers_now_and_then_is_not_stuck(exited):
         if next(calls) % (STUCK_TICKS - 1) == 0:
             callback()
 
-    run_for_ticks(Mock(call_soon_threadsafe=answer_rarely), progress=lambda: None)
+    run_for_ticks(answer_rarely, progress=lambda: None)
     assert not exited.is_set()
 
 
 async def test_a_blocked_loop_whose_work_goes_on_is_not_stuck(exited):
-    run_for_ticks(asyncio.get_running_loop(), progress=count().__next__)
+    run_for_ticks(asyncio.get_running_loop().call_soon_threadsafe, progress=count().__next__)
     assert not exited.is_set()

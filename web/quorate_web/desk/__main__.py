@@ -105,7 +105,7 @@ async def _background_tasks(desk: DeskSite, portal: socket.socket | None) -> Asy
         reload_profile(desk.client, desk.settings.cluster, load_officer_profile)
     )
     try:
-        with watchdog("the event loop", asyncio.get_running_loop()):
+        with watchdog("the event loop", asyncio.get_running_loop().call_soon_threadsafe):
             async with serving_portal(desk, portal) if portal else nullcontext():
                 yield
     finally:
