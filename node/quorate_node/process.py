@@ -5,6 +5,7 @@ node's copy of the replicated state. `_Node._background_jobs` lists all that run
 """
 
 import asyncio
+import dataclasses
 import logging
 import signal
 import time
@@ -22,6 +23,7 @@ from quorate_node.cluster.bootstrap import (
     own_member,
     publish_own_addresses,
 )
+from quorate_node.cluster.format_hold import FormatHold
 from quorate_node.cluster.node_clock import NodeClock
 from quorate_node.cluster.peer_keys import PeerKeys
 from quorate_node.cluster.peer_rpc import PeerRpc
@@ -156,6 +158,9 @@ class _Node:
             start_wait_s=config.clock_start_wait_s,
         )
 
+        self._hold = FormatHold(config.file, self._peers.last_statuses)
+        options = dataclasses.replace(options, allowed_format=self._hold.allowed_format)
+
         self._metrics = Metrics()
         machine = ElectionMachine(on_cast=self._on_cast)
         self._replica = Replica(
@@ -231,6 +236,8 @@ class _Node:
         reporter.backup_recipient = lambda: str(backups.recipient() or "")
         reporter.last_backup = lambda: backups.last
         reporter.secret_fingerprint = lambda: self._tokens.fingerprint(clock_us())
+        reporter.hold = self._hold.report
+        reporter.is_held = self._hold.is_held
         reporter.certificates = self._certificates.report
         reporter.certificate_problem = self._certificates.problem
 
@@ -276,6 +283,7 @@ class _Node:
             announce_members(replica, peers),
             init_creators(replica, voters_create=config.voters_create),
             publish_own_addresses(replica, own_member(config)),
+            self._hold.run(),
             log_format_upgrades(replica, peers.last_statuses),
             close_on_time(replica, config.name, clock),
             hand_over_if_stuck(replica, config.name, clock),

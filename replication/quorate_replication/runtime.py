@@ -64,6 +64,8 @@ class RaftOptions:
     heartbeat_s: float = 0.1
     max_format: int = LATEST_FORMAT
     """The newest supported data format. Upgrade tests lower it."""
+    allowed_format: Callable[[], int] = lambda: LATEST_FORMAT
+    """Returns the newest format that no operator's hold forbids. It must not block."""
 
 
 class MetricsHooks:

@@ -287,6 +287,7 @@ class RaftNode:
             identity.format_of,
             options.max_format,
             transfer_leadership=lambda: self.transfer_leadership(TRANSFER_PAUSE_S),
+            allowed_format=options.allowed_format,
         )
         self.proposals = Proposals(
             self.raft, rng.getrandbits(_ID_BITS), self._changes.accepts, self._commit_waiters
