@@ -24,6 +24,7 @@ from quorate_replication.engine import EngineStatus, ProposalResult, S, StateMac
 from quorate_replication.errors import FailStop, as_fail_stop
 from quorate_replication.raft.bootstrap import open_storage
 from quorate_replication.raft.node import RaftNode
+from quorate_replication.raft.timeouts import WithoutPauses, no_pauses
 from quorate_replication.runtime import JobRunner, RaftOptions
 from quorate_replication.storage.disk import Disk
 from quorate_replication.storage.identity import NodeIdentity
@@ -67,6 +68,7 @@ class Driver(Generic[S]):
         on_failure: called once when the node must stop; the driver does nothing afterwards.
         on_rpc: called with each peer RPC message.
         segment_bytes: the size of a write-ahead log segment.
+        without_pauses: takes the pauses of the whole process out of a duration.
     """
 
     def __init__(  # noqa: PLR0913 - injected dependencies
@@ -82,7 +84,9 @@ class Driver(Generic[S]):
         on_failure: Callable[[FailStop], None],
         on_rpc: Callable[[str, RpcRequest | RpcResponse], None] = lambda _peer, _message: None,
         segment_bytes: int = SEGMENT_BYTES,
+        without_pauses: WithoutPauses = no_pauses,
     ) -> None:
+        self._without_pauses = without_pauses
         self._options = options
         self._disk = disk
         self._make_network = network
@@ -145,6 +149,7 @@ class Driver(Generic[S]):
             identity=self._identity,
             rng=self._rng,
             on_applied=self._on_applied,
+            without_pauses=self._without_pauses,
         )
 
     async def stop(self) -> None:

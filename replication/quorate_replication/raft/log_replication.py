@@ -328,7 +328,7 @@ class SyncGate:
             return
         began_at = self._now()
         self._wal.sync()
-        took_s = self._now() - began_at
+        took_s = self._timeouts.without_pauses(self._now() - began_at)
         self._timeouts.synced(took_s)
         self._warn_if_slow(began_at, took_s)
 

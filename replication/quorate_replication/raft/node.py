@@ -33,7 +33,7 @@ from quorate_replication.raft.purge import Purger
 from quorate_replication.raft.pysyncobj.core import NO_OP, REGULAR, RaftCore
 from quorate_replication.raft.pysyncobj.fixes import LogFixes
 from quorate_replication.raft.read_index import ReadIndexTracker
-from quorate_replication.raft.timeouts import AdaptiveTimeouts
+from quorate_replication.raft.timeouts import AdaptiveTimeouts, WithoutPauses, no_pauses
 from quorate_replication.raft.votes import VOTE_ROUND, confirm_vote
 from quorate_replication.runtime import JobRunner, RaftOptions
 from quorate_replication.storage.identity import NodeIdentity
@@ -232,6 +232,7 @@ class RaftNode:
         identity: NodeIdentity,
         rng: random.Random,
         on_applied: Callable[[], None],
+        without_pauses: WithoutPauses = no_pauses,
     ) -> None:
         self._wal = wal
         self._identity = identity
@@ -245,7 +246,7 @@ class RaftNode:
 
         # The log and the Raft core.
         self._commit_waiters = CommitWaiters()
-        self.timeouts = AdaptiveTimeouts(self._now, shortest_s)
+        self.timeouts = AdaptiveTimeouts(self._now, shortest_s, without_pauses)
         self._sync_gate = SyncGate(
             wal,
             network,

@@ -25,6 +25,7 @@ from typing import Generic, TypeVar
 
 import uvloop
 
+from quorate_common.pauses import PauseDetector
 from quorate_common.watchdog import watchdog
 from quorate_replication.cluster_config import ClusterConfig
 from quorate_replication.engine import EngineStatus, ProposalResult, Role, S, StateMachine
@@ -79,6 +80,7 @@ class RaftEngine(Generic[S]):
         metrics: MetricsHooks | None = None,
     ) -> None:
         self._metrics = metrics or MetricsHooks()
+        self._pauses = PauseDetector()
         self._loop = uvloop.new_event_loop()
         self._background = _Worker(self._loop, options.data, self._on_job_done, on_failure)
         self._descriptors = DescriptorReserve(RESERVED_DESCRIPTORS)
@@ -94,6 +96,7 @@ class RaftEngine(Generic[S]):
             on_applied=on_applied,
             on_failure=on_failure,
             on_rpc=self._on_rpc,
+            without_pauses=self._pauses.without_pauses,
         )
         self._rpc = rpc
         if rpc is not None:
@@ -113,7 +116,9 @@ class RaftEngine(Generic[S]):
         hang_s = time.monotonic() - self._driver.last_step_at
         if hang_s <= timeout_s:
             return status
-        slow_sync_s = hang_s if self._is_in_disk_call() else status.slow_sync_s
+        running_s = self._pauses.without_pauses(hang_s)
+        is_disk_hanging = running_s > timeout_s / 2 and self._is_in_disk_call()
+        slow_sync_s = running_s if is_disk_hanging else status.slow_sync_s
         return replace(
             status, role=Role.FOLLOWER, leader="", caught_up=False, slow_sync_s=slow_sync_s
         )
@@ -185,15 +190,17 @@ class RaftEngine(Generic[S]):
             return
         began_at = time.perf_counter()
         yield
-        self._metrics.synced(time.perf_counter() - began_at)
+        self._metrics.synced(self._pauses.without_pauses(time.perf_counter() - began_at))
 
     # ------------------------------------------------------------------ the thread
 
     def _run(self) -> None:
         asyncio.set_event_loop(self._loop)
+        self._pauses.start()
         try:
             self._loop.run_forever()
         finally:
+            self._pauses.stop()
             self._loop.run_until_complete(self._loop.shutdown_default_executor())
             self._loop.close()
 

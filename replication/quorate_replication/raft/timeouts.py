@@ -10,6 +10,8 @@ Rule 2 (backoff): a timeout doubles when it has proved too short, and a late vot
 Silence alone proves nothing, so a long time without a majority delays no later election.
 Rule 3: a backoff of N seconds stays for N seconds. Then it halves every `HALF_LIFE_S`, unless slow
 answers keep it up.
+Rule 4: a pause of this whole process is not counted in any duration. It says nothing about the disk
+or the peers.
 """
 
 from collections import deque
@@ -27,11 +29,25 @@ RECENT_S = 60.0
 MAX_BUSY_S = 5.0
 """The longest that a sync which can wait is postponed after a slow one."""
 
+WithoutPauses = Callable[[float], float]
+
+
+def no_pauses(duration_s: float) -> float:
+    """Return the whole duration. This stands in where no real process runs, as in a simulation."""
+    return duration_s
+
 
 class AdaptiveTimeouts:
-    """Measures syncs and delays. `shortest_s` is the shortest configured election timeout."""
+    """Measures syncs and delays.
 
-    def __init__(self, now: Callable[[], float], shortest_s: float) -> None:
+    `shortest_s` is the shortest configured election timeout. `without_pauses` takes a duration that
+    ends now, and returns the part of it in which the process was running (rule 4).
+    """
+
+    def __init__(
+        self, now: Callable[[], float], shortest_s: float, without_pauses: WithoutPauses = no_pauses
+    ) -> None:
+        self.without_pauses = without_pauses
         self._now = now
         self._shortest_s = shortest_s
         self._syncs_s = deque([0.0] * RECENT_SYNCS, maxlen=RECENT_SYNCS)
@@ -47,7 +63,7 @@ class AdaptiveTimeouts:
     # ------------------------------------------------------------------ this member's disk
 
     def synced(self, took_s: float) -> None:
-        """Note the duration of a sync of the log."""
+        """Note the duration of a sync of the log, without pauses."""
         self._syncs_s.append(took_s)
         self._synced_at = self._now()
 
@@ -82,6 +98,7 @@ class AdaptiveTimeouts:
 
     def answered(self, delay_s: float, configured_s: float) -> None:
         """Note an answer that came after `delay_s`, where `configured_s` is the usual timeout."""
+        delay_s = self.without_pauses(delay_s)
         if delay_s > configured_s:
             timeout_s = configured_s + self._backoff_s
             # The delay counts only up to the timeout in force, so one answer at most doubles it.
@@ -90,6 +107,7 @@ class AdaptiveTimeouts:
 
     def voted(self, delay_s: float) -> None:
         """Note how long a vote took that this member needed. The voter had to sync it."""
+        delay_s = self.without_pauses(delay_s)
         voters_share_s = delay_s - self._syncs_s[-1]  # rule 1 covers this member's own sync
         if voters_share_s > self._shortest_s:
             self._raise_backoff(SYNCS_PER_ROUND * voters_share_s)

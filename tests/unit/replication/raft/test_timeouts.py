@@ -54,6 +54,14 @@ def test_an_answer_after_a_long_partition_only_doubles_the_timeout():
     assert timeouts.extra_s == pytest.approx(0.4)
 
 
+def test_a_pause_of_the_process_extends_no_timeout():
+    pause_s = 20
+    timeouts = AdaptiveTimeouts(Time().read, 0.4, lambda duration_s: duration_s - pause_s)
+    timeouts.answered(pause_s + 0.1, configured_s=0.4)
+    timeouts.voted(pause_s + 0.1)
+    assert timeouts.extra_s == 0.0
+
+
 def test_the_backoff_is_limited():
     timeouts = AdaptiveTimeouts(Time().read, shortest_s=0.4)
     for _ in range(100):
