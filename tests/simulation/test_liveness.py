@@ -120,8 +120,12 @@ def test_members_whose_disks_are_all_slow_replace_their_leader_and_serve(nodes, 
 
 @pytest.mark.parametrize(
     ("nodes", "sync_s", "seed"),
-    # With five nodes, about one seed in seven misses a limit, such as by a second election.
-    [(3, 1.5, 1), *(pytest.param(*case, marks=EXTENDED) for case in [(3, 3, 1), (5, 1.5, 3)])],
+    [
+        (3, 1.5, 1),
+        (5, 1.5, 1),  # the slow disk costs a leader, and its answers could start two campaigns
+        pytest.param(3, 3, 1, marks=EXTENDED),
+        *(pytest.param(5, 1.5, seed, marks=EXTENDED) for seed in range(2, 17)),
+    ],
 )
 def test_a_majority_that_needs_one_slow_disk_serves(nodes, sync_s, seed):
     async def story(cluster, _rng):

@@ -16,6 +16,9 @@ Rule 6: the waits for a leader, for votes and for a majority's replies grow when
 slow (`timeouts`). The wait between pre-votes does not: they disturb nobody, and they end an outage.
 Rule 7: a leader sends nothing while it waits for a majority beyond the configured time. Otherwise
 its heartbeats would keep those that still hear it from joining a healthy majority.
+Rule 8: a voter that a slow disk has held up answers all waiting requests at once. That must not
+start two campaigns. So a member that grants a pre-vote gives up its own round of them. And a member
+that has just voted grants none for an election timeout, in which its candidate may win.
 
 Check-quorum is the other half of rule 2: a leader steps down if no majority answers it in time.
 That time is SyncObj's `leaderFallbackTimeout`.
@@ -59,6 +62,7 @@ class LeaderElection:
         # The lease of the leader that this member follows (rule 2).
         self._leader_heard_at = float("-inf")
         self._leader_heard_term = 0
+        self._voted_at = float("-inf")  # when its last vote for another member was synced (rule 8)
 
         # As leader: how long a majority has been silent (rule 7).
         self._led_term = 0  # the last term that it led; 0 once a late reply for it was noted
@@ -231,6 +235,7 @@ class LeaderElection:
     def _end_lease(self) -> None:
         self._leader_heard_at = float("-inf")
         self._leader_heard_term = 0
+        self._voted_at = float("-inf")
 
     def on_leader_disconnected(self) -> None:
         """Campaign soon, after a random delay: the leader may be gone.
@@ -263,7 +268,9 @@ class LeaderElection:
         last_entry = raft.log[-1]
         # Raft compares logs by their last terms, and then by their lengths (section 5.4.1).
         up_to_date = (message.last_term, message.last_index) >= (last_entry.term, last_entry.index)
-        if self._counts() and not self.has_leader() and up_to_date:
+        has_just_voted = raft.now() < self._voted_at + self._shortest_s
+        if self._counts() and not self.has_leader() and not has_just_voted and up_to_date:
+            self._pre_vote_term = 0  # rule 8
             raft.send(peer, PreVote(message.term))
 
     def on_request_vote(self, peer: str, message: RequestVote) -> None:
@@ -276,6 +283,8 @@ class LeaderElection:
                 return
             self._won_pre_vote = False  # it was for a term that another candidate has begun
         raft.handle(peer, message)
+        if message.term == raft.term and raft.wal.voted_for == peer:
+            self._voted_at = raft.now()
 
     # ------------------------------------------------------------------ leadership transfer
 

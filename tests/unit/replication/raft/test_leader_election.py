@@ -36,6 +36,27 @@ def test_a_deadline_that_passes_during_a_step_does_not_skip_the_pre_vote(
         assert not member.sent(RequestVote)
 
 
+def test_a_member_that_grants_a_pre_vote_gives_up_its_own_round(lone: MakeLone) -> None:
+    member = lone(0, 1, term=1)
+    while not member.sent(RequestPreVote):
+        member.pass_time(0.02)
+    member.receive("n2", RequestPreVote(2, 2, 1))
+    member.receive("n3", PreVote(2))  # n3 was held up, and now answers both n1 and n2
+    member.step()
+    assert member.sent(PreVote, "n2") == [PreVote(2)]
+    assert not member.sent(RequestVote)
+
+
+def test_a_member_that_has_just_voted_gives_its_candidate_time_to_win(lone: MakeLone) -> None:
+    member = lone(0, 1, term=1)
+    member.receive("n2", RequestVote(2, 2, 1))
+    member.receive("n3", RequestPreVote(3, 2, 1))
+    assert not member.sent(PreVote)
+    member.pass_time(0.5)
+    member.receive("n3", RequestPreVote(3, 2, 1))
+    assert member.sent(PreVote, "n3") == [PreVote(3)]
+
+
 def test_a_member_campaigns_after_a_majority_of_pre_votes(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     member.pass_time(1.1)
