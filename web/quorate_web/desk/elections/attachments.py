@@ -44,7 +44,7 @@ async def take_photos(ctx: DeskContext) -> list[FieldError]:
         except LocalError as error:
             errors.append(FieldError(field, error_text(message_of(error))))
             continue
-        write_attachments(ctx.desk.folder, {photo.digest: photo.content})
+        await asyncio.to_thread(write_attachments, ctx.desk.folder, {photo.digest: photo.content})
         filled[f"{field.removesuffix('_upload')}_photo"] = [photo.digest]
     ctx.filled = filled
     return errors

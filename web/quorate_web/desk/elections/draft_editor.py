@@ -5,6 +5,7 @@ a plain election is saved in the cluster. That of a secret ballot is a file in t
 `election_form.py` converts the fields.
 """
 
+import asyncio
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
@@ -177,7 +178,8 @@ async def edit_sealed(ctx: DeskContext) -> Response:
     """Show a sealed election's file as a form."""
     file = ctx.query("file")
     _, written = load_setup(ctx.desk.folder, file)
-    write_attachments(ctx.desk.folder, written.attachments)  # the form names them by hash
+    # The form names the attachments by hash.
+    await asyncio.to_thread(write_attachments, ctx.desk.folder, written.attachments)
     statements = await long_statements(ctx, written.definition)
     filled = dict(fields_of(written.name, written.definition, ctx.zone, written.sealed, statements))
     if written.ignores_weights:

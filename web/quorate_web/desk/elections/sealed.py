@@ -214,7 +214,10 @@ def _file_for_trustees(setup: SetupFolder, kind: str) -> Path:
 async def upload_trustee_file(ctx: DeskContext) -> Response:
     """Save a trustee's file in the officer's folder."""
     upload = required_file(ctx, "sent")
-    save_trustee_file(ctx.desk.folder, upload.name, upload.content, hosted=ctx.desk.hosted)
+    desk = ctx.desk
+    await asyncio.to_thread(
+        save_trustee_file, desk.folder, upload.name, upload.content, hosted=desk.hosted
+    )
     return redirect("/sealed", file=ctx.form.value("file"))
 
 

@@ -4,6 +4,7 @@ These views use the voters' own templates and paths. The ballot can be filled in
 nothing is cast.
 """
 
+import asyncio
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
@@ -145,7 +146,8 @@ async def _find_definition(ctx: DeskContext, name: str) -> tuple[Definition, str
     """
     if name.endswith(FILE_SUFFIX):
         _, written = load_setup(ctx.desk.folder, name)
-        write_attachments(ctx.desk.folder, written.attachments)  # no node has them yet
+        # No node has the attachments yet.
+        await asyncio.to_thread(write_attachments, ctx.desk.folder, written.attachments)
         return written.definition, f"/sealed?{urlencode({'file': name})}"
     query = urlencode({"name": name})
     try:
