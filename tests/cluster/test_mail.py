@@ -18,6 +18,7 @@ from quorate_client import Client, LocalError, Profile, Unauthenticated
 from quorate_counting.definition import Definition
 from quorate_office.elections import practice
 from quorate_office.mail import Ending, Kind, Mailer, Request, pacing, sending
+from quorate_office.mail.ledger import Ledger
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import CodeList
@@ -26,6 +27,7 @@ from quorate_office.store.schema.mail import TABLES as MAIL_TABLES
 from quorate_proto.v1.roll_pb2 import ListVotersRequest
 from quorate_proto.v1.roll_pb2_grpc import RollServiceStub
 from support.browsers.web_app import web_app
+from support.disks.displacements import swap_for_copy
 from support.nodes.cluster import LocalCluster
 from support.processes import programs
 from support.processes.cli_user import Desk
@@ -129,6 +131,24 @@ def test_one_command_invites_everybody_once_with_a_link_that_votes(
         assert code not in str([store.query(f"SELECT * FROM {each.name}") for each in MAIL_TABLES])  # noqa: S608
     for file in (*Path("mail").iterdir(), Path(STORE_FILE)):
         assert file.stat().st_mode & 0o777 == 0o600
+
+
+def test_a_mailing_stops_in_a_swapped_folder_and_the_next_one_finishes_it(
+    officer, server, election, tmp_path, monkeypatch
+):
+    finish = Ledger.finish
+
+    def finish_and_swap(*arguments, **options):
+        finish(*arguments, **options)
+        swap_for_copy(tmp_path)
+
+    with monkeypatch.context() as patch:
+        patch.setattr(Ledger, "finish", finish_and_swap)
+        assert main(["mail", "invite", election, "--yes"]) == 6
+    assert server.recipients == ADDRESSES[:1]
+    monkeypatch.chdir(tmp_path)
+    officer.type("mail", "invite", election, "--yes")
+    assert server.recipients == ADDRESSES
 
 
 def test_the_mail_has_the_logo_and_its_code_alone_makes_a_key_file(officer, server, election):

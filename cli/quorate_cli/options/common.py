@@ -35,6 +35,7 @@ from quorate_client.validation import (
     parse_time,
 )
 from quorate_office.cluster_choice import KEY_FILE, using_cluster
+from quorate_office.folder_pins import pinning
 from quorate_record.formats.definition import parse_fingerprint
 from quorate_record.voters.numbers import parse_voter_number
 
@@ -225,12 +226,16 @@ def _may_read_office(ctx: typer.Context) -> bool:
 
 
 def apply_settings(ctx: typer.Context, options: Mapping[str, object]) -> Settings:
-    """Add common options to those given earlier, and use their cluster until `ctx` closes."""
+    """Add common options to those given earlier, and use their cluster until `ctx` closes.
+
+    Until then, the folders that the command uses are pinned.
+    """
     new_settings = Settings(**options)  # type: ignore[arg-type] # typer has parsed each value
     settings = with_defaults(new_settings, outer_settings(ctx))
     ctx.find_root().obj = settings
     ctx.call_on_close(settings.close)
     ctx.with_resource(using_cluster(settings.profile))
+    ctx.with_resource(pinning(Path()))
     return settings
 
 

@@ -13,6 +13,7 @@ from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from typing import Self
 
+from quorate_common.files.pinning import DisplacedError
 from quorate_common.files.writing import BINARY, PRIVATE
 from quorate_common.system import WINDOWS
 
@@ -44,6 +45,7 @@ class LockedFile:
 
     def __init__(self, path: Path, flags: int = 0) -> None:
         self.path = path
+        self._absolute_path = path.absolute()  # a relative one follows a folder that is moved
         with ExitStack() as stack:
             if sys.platform == "win32":
                 _lock_beside(path, stack)
@@ -60,6 +62,17 @@ class LockedFile:
 
     def __exit__(self, *_: object) -> None:
         self.close()
+
+    def check_in_place(self) -> None:
+        """Raise DisplacedError unless the path still names the open file."""
+        try:
+            current = self._absolute_path.stat()
+        except (FileNotFoundError, NotADirectoryError):
+            raise DisplacedError(self._absolute_path, "was moved or deleted") from None
+        except PermissionError:  # as after sudo, the current folder's parents may be closed
+            return
+        if not os.path.samestat(os.fstat(self.descriptor), current):
+            raise DisplacedError(self._absolute_path, "was replaced or mounted over")
 
     def allow_replacing(self) -> None:
         """Let the file be replaced while the lock is kept. Do not use `descriptor` afterwards."""

@@ -22,6 +22,7 @@ from pydantic import TypeAdapter, ValidationError
 
 from quorate_client.errors import LocalError
 from quorate_office.accounts.model import LINK_EVENTS, Accounts, EventKind
+from quorate_office.folder_pins import FolderDisplacedError
 from quorate_office.store.database import Store
 from quorate_office.store.released import Documents
 from quorate_office.store.replication.errors import (
@@ -171,10 +172,15 @@ def _split(accounts: Accounts) -> dict[str, Accounts]:
 
 @contextmanager
 def _reporting_unavailable() -> Generator[None]:
-    """Turn a LocalError into AccountsUnavailableError. A shared store's errors keep their type."""
+    """Turn a LocalError into AccountsUnavailableError. Those with own pages keep their type."""
     try:
         yield
-    except (StoreConflictError, StoreOutcomeUnknownError, StoreUnavailableError):
+    except (
+        FolderDisplacedError,
+        StoreConflictError,
+        StoreOutcomeUnknownError,
+        StoreUnavailableError,
+    ):
         raise
     except LocalError as error:
         raise AccountsUnavailableError(*error.args) from error

@@ -18,6 +18,7 @@ from typing import NamedTuple
 from quorate_client import QuorateError
 from quorate_common.logs import once_a_minute
 from quorate_office import sharing
+from quorate_office.folder_pins import FolderDisplacedError
 
 CLOSE_TIMEOUT_S = 5
 LEASE = "jobs"
@@ -50,6 +51,7 @@ class Runner:
         self._jobs = dict[str, Job]()
         self._lock = Lock()
         self._is_closed = False
+        self._common_warnings = once_a_minute(__name__)
         self._lease_changed = Condition()  # guards the next two
         self._lease_context: Context | None = None  # while leased; it fences transactions
         self._exclusive_at_work = 0
@@ -86,6 +88,8 @@ class Runner:
                         self._when_leased(work, stop)
                     else:
                         work()
+                except FolderDisplacedError as error:  # all jobs fail alike, so one line will do
+                    self._common_warnings.warning(str(error))
                 except QuorateError as error:
                     warnings.warning(f"{_loggable(name)}: {error}")
                 except Exception:

@@ -22,7 +22,8 @@ class Outbox:
     def send(self, recipient: str, content: bytes, before_body: Callable[[], None]) -> Attempt:  # noqa: ARG002 - a transport's interface
         """Keep a mail. It is not handed over, so it does not count towards the account's limits."""
         with writing(self.folder):
-            self.folder.mkdir(0o700, parents=True, exist_ok=True)
+            for folder in (self.folder.parent, self.folder):  # but never the officer's own
+                folder.mkdir(0o700, exist_ok=True)
         numbers = (int(file.stem) for file in self._files() if file.stem.isdecimal())
         next_number = max(numbers, default=0) + 1
         write_file(self.folder / f"{next_number:06}.eml", content)

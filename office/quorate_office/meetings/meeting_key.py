@@ -166,7 +166,7 @@ def restore_key(folder: Path, terms: MeetingTerms, backup: bytes, words: str) ->
     wanted = WantedKey(terms.meeting_id, charter_of(terms).chair, terms.title, "chair")
     file, seed = unlock_backup(parse_backup(backup), wanted, words)
     key = ElectionKey.at(folder, terms.meeting_id)
-    key.make_folder()
+    key.make_folder(is_restore=True)
     key.write(relocked(file, seed, "").written)
     write_file(_backup_file(folder, terms), file.written)
 

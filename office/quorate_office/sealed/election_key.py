@@ -23,8 +23,10 @@ from quorate_client import LocalError
 from quorate_client.acting import acting_officer
 from quorate_client.errors import local_error
 from quorate_client.files.io import read_file, write_file, writing
+from quorate_common.files.pinning import DisplacedError
 from quorate_common.files.staging import PRIVATE_FOLDER
 from quorate_common.files.writing import sync_folder
+from quorate_office.folder_pins import FolderDisplacedError, pins_of
 from quorate_office.sealed.key_sheet import KeySheet
 from quorate_office.store.locks import is_shared
 from quorate_record.crypto.onion import SEED_BYTES
@@ -165,6 +167,7 @@ class ElectionKey:
     def restore(self, backup: Backup, wanted: WantedKey, passphrase: str) -> None:
         """Put a backup in place, if it has the wanted key and unlocks. Raises LocalError."""
         file, _ = unlock_backup(backup, wanted, passphrase)
+        self.make_folder(is_restore=True)
         with self._signing_log():
             self.write(file.written)
 
@@ -183,11 +186,9 @@ class ElectionKey:
                 self.path.with_suffix(suffix).unlink(missing_ok=True)
         return existed
 
-    def make_folder(self) -> None:
-        """Create the private folder for keys, unless it exists. Raises LocalError."""
-        with writing(self.path):
-            self.path.parent.mkdir(PRIVATE_FOLDER, exist_ok=True)
-            sync_folder(self.folder)
+    def make_folder(self, *, is_restore: bool = False) -> None:
+        """Call `make_key_folder` for this key. Raises LocalError."""
+        make_key_folder(self.folder, is_restore=is_restore)
 
     @contextmanager
     def _signing_log(self) -> Generator[SigningLog]:
@@ -210,6 +211,24 @@ class ElectionKey:
                 yield signing_log
             except RefusedError as refused:
                 raise local_error(str(refused), code="key-refused", reason=str(refused)) from None
+            except DisplacedError as error:
+                raise FolderDisplacedError.of_entry(error) from None
+
+
+def make_key_folder(folder: Path, *, is_restore: bool = False) -> None:
+    """Create the private folder for keys in an officer's folder, unless it exists.
+
+    Only the restore of a key may replace one that this process has seen. Raises LocalError.
+    """
+    pins = pins_of(folder)
+    pins.check()
+    if is_restore:
+        pins.unpin(FOLDER)
+    pins.check(FOLDER)
+    with writing(folder / FOLDER):
+        (folder / FOLDER).mkdir(PRIVATE_FOLDER, exist_ok=True)
+        sync_folder(folder)
+    pins.pin(FOLDER)
 
 
 def stored_ids(folder: Path) -> set[bytes]:

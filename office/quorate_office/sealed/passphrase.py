@@ -12,8 +12,7 @@ from pathlib import Path
 
 from quorate_client.acting import acting_officer
 from quorate_client.files.io import read_file, write_file, writing
-from quorate_common.files.staging import PRIVATE_FOLDER
-from quorate_office.sealed.election_key import FOLDER
+from quorate_office.sealed.election_key import FOLDER, make_key_folder
 from quorate_record.trustees.keystore import new_passphrase
 
 
@@ -21,8 +20,7 @@ def suggest_passphrase(folder: Path, subject: str) -> str:
     """Return the acting officer's words, which are drawn at the first call."""
     file = folder / FOLDER / f"{_hash(subject)}.{_hash(acting_officer())}.words"
     if not file.exists():
-        with writing(file):
-            file.parent.mkdir(PRIVATE_FOLDER, exist_ok=True)
+        make_key_folder(folder)
         write_file(file, new_passphrase().encode())
     return read_file(file).decode(errors="replace")
 

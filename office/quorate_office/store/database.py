@@ -8,12 +8,14 @@ Rule 3. Only SQLite opens the store's files: closing any other descriptor of one
 Rule 4. Deleted rows are overwritten, and no temporary file is used.
 Rule 5. A store's file appears whole, so an empty one is damaged. It is written under another name,
         and the next opening puts that file in place.
-Rule 6. An open store notices that its file was replaced, and goes on with the new one.
+Rule 6. An open store goes on with the new file after a repair. It refuses any other change of its
+        folder or files, which SQLite would not notice: see `check_in_place`.
 Rule 7. In a folder with an office key, the store is a copy of the cluster's. Opening it reads the
         cluster's changes. So does a transaction, which then commits there first. An *optimistic*
         one saves that read, and fails if there were any changes.
 """
 
+import asyncio
 import os
 import shutil
 import sqlite3
@@ -29,7 +31,9 @@ from quorate_client.errors import LocalError, local_error
 from quorate_client.files.io import write_file, writing
 from quorate_common.files.locking import lock_file
 from quorate_common.files.writing import sync_folder
-from quorate_common.messages import Message
+from quorate_common.messages import Message, message_of
+from quorate_common.system import LINUX
+from quorate_office.folder_pins import FolderDisplacedError, FolderPins, pins_of
 from quorate_office.store.idle import Idle
 from quorate_office.store.replication import rows
 from quorate_office.store.replication.connection import connection_of
@@ -42,10 +46,16 @@ from quorate_office.store.schema.table import Table
 STORE_FILE = "office.sqlite"
 KEPT_PREFIX = f"{STORE_FILE}.damaged-"
 BUSY_TIMEOUT_S = 60
+LOOP_BUSY_TIMEOUT_S = 1
+"""The limit in an event loop's thread, where all other requests wait too."""
 READ_TIMEOUT_S = 4.0
 """A reader waits this long for the cluster, and then uses the copy as it is."""
 _CHANGING_STATEMENTS = ("INSERT", "REPLACE", "UPDATE", "DELETE")
 _REPLACEMENT = f".{STORE_FILE}.new"
+_SIDE_FILES = ("-wal", "-shm")
+"""The endings of the write-ahead log and its index. The last connection to close deletes them."""
+_NO_FILE = (-1,)
+"""An identity that no path has."""
 _MIN_FILE_BYTES = 512  # SQLite's smallest page
 _MIN_FREE_BYTES = 64 << 10
 _FORMAT_VERSIONS = slice(18, 20)  # the bytes of a file's header that select its kind of journal
@@ -55,10 +65,9 @@ _OTHER_DAMAGE = ("Could not decode", "unsupported file format", "no such table")
 _PRIMARY_CODE_MASK = 0xFF  # the higher bits of an SQLite error code are details
 _FAILED_WRITES = {sqlite3.SQLITE_IOERR, sqlite3.SQLITE_CANTOPEN, sqlite3.SQLITE_READONLY}
 _COPY_ATTEMPTS = 5
-_SETTINGS = f"""
+_SETTINGS = """
     PRAGMA foreign_keys = ON; PRAGMA secure_delete = ON; PRAGMA temp_store = MEMORY;
     PRAGMA recursive_triggers = ON; PRAGMA fullfsync = ON; PRAGMA journal_size_limit = 4194304;
-    PRAGMA busy_timeout = {BUSY_TIMEOUT_S * 1000};
 """
 
 Values = Sequence[object] | Mapping[str, object]
@@ -101,6 +110,12 @@ class Store:
         self._lock = RLock()
         self._database: sqlite3.Connection = _CLOSED
         self._identity: tuple[int, ...] | None = None  # of the file, while it is open
+        self._side_files = dict[str, tuple[int, ...]]()  # their identities then, by path
+        self._pins = pins_of(folder)
+        if copy:  # a backup takes whichever file the next start would find
+            self._pins.check_exists(STORE_FILE)
+        else:
+            check_in_place(self._pins)
         if not copy and (folder / _REPLACEMENT).exists() and os.access(folder, os.W_OK):
             with replacing(folder):  # finishes what was begun
                 pass
@@ -144,13 +159,38 @@ class Store:
         with self._lock:
             file_identity = self._identity
             self._identity = None
+            side_files = self._side_files
+            self._side_files = {}
             if file_identity and self.is_shared and not self._has_failed:
                 self._finalizer.detach()
-                idle = Idle(self._database, file_identity, self._has_change_log)
+                files = (file_identity, side_files)
+                idle = Idle(self._database, files, self._has_change_log)
                 self._database = _CLOSED
                 connection_of(self.folder).idle.put(idle)
             else:
                 self._database.close()
+
+    def displaced_file(self) -> Path | None:
+        """Return a side file that this connection has open, if only that is displaced."""
+        side_files = self._side_files
+        for name, opened in side_files.items():
+            # Another thread may close the store meanwhile, and SQLite then deletes the file.
+            if _side_file_identity(name) != opened and side_files is self._side_files:
+                return None if self._is_replaced() else Path(name)
+        return None
+
+    def close_displaced(self) -> None:
+        """Close the connection if a side file is displaced, unless it is being used just now."""
+        if not self._lock.acquire(blocking=False):
+            return
+        try:
+            if self.displaced_file() and not self._database.in_transaction:
+                self._side_files = {}
+                self._database.close()
+                self._database = connect(":memory:")
+                self._identity = _NO_FILE  # so the next use checks the folder again
+        finally:
+            self._lock.release()
 
     def query(self, sql: str, values: Values = ()) -> list[Any]:
         """Return the rows of one statement. One that changes rows is a transaction."""
@@ -304,6 +344,8 @@ class Store:
         try:
             with self._within(synchronous, "BEGIN IMMEDIATE") as database:
                 yield database
+                self._check_in_place()  # so that a refusal changes nothing
+            self._check_in_place()  # the commit may have gone into a file that no path names
         finally:
             _thread.writing -= 1
 
@@ -328,12 +370,18 @@ class Store:
                 self._has_failed = True
                 raise
 
+    def _check_in_place(self) -> None:
+        if self.is_on_disk:
+            check_in_place(self._pins)
+
     def _is_replaced(self) -> bool:
         return self._identity is not None and self._identity != identity(self.path)
 
     def _follow_replacement(self) -> None:
-        """Go on with the new file, if the store's was replaced (rule 6)."""
+        """Go on with the new file, if a repair has replaced the store's (rule 6)."""
         if not self._database.in_transaction and self._is_replaced():
+            self._check_in_place()
+            self._side_files = {}
             former = self._database
             self._open()
             former.close()
@@ -341,21 +389,33 @@ class Store:
     def _open(self) -> None:
         if self.is_on_disk and (not self.path.exists() or (self.folder / _REPLACEMENT).exists()):
             _create(self.folder)
+            self._check_in_place()  # pins the new file
         if is_too_short(self.path):  # SQLite would delete its log
             raise _damaged(self.path)
         file_identity = identity(self.path) if self.is_on_disk else None
         idle = None
         if file_identity and self.is_shared:
-            idle = connection_of(self.folder).idle.take(file_identity)
+            idle = connection_of(self.folder).idle.take((file_identity, self._find_side_files()))
         with self._errors():
             database = idle.database if idle else self._connect()
             self._finalizer = weakref.finalize(self, database.close)
             self._finalizer.atexit = False  # a daemon thread may still be using it then
-            database.executescript(_SETTINGS)
+            database.executescript(f"{_SETTINGS} PRAGMA busy_timeout = {_busy_timeout_s() * 1000}")
         self._database = database
         self._identity = file_identity
         self._has_change_log = idle is not None and idle.has_change_log
         self._migrate()
+        if self.is_on_disk:  # the first read has opened the side files
+            self._side_files = self._find_side_files()
+            with self._pins.lock:
+                self._pins.users.add(self)
+
+    def _find_side_files(self) -> dict[str, tuple[int, ...]]:
+        """Return the identities of the side files that exist, by path."""
+        path = os.path.realpath(self.path)  # SQLite follows symbolic links
+        names = (f"{path}{ending}" for ending in _SIDE_FILES)
+        identities = {name: _side_file_identity(name) for name in names}
+        return {name: numbers for name, numbers in identities.items() if numbers}
 
     def _connect(self) -> sqlite3.Connection:
         return connect(self.path) if self.is_on_disk else _copy(self.path)
@@ -380,6 +440,67 @@ class Store:
             yield
         except sqlite3.DatabaseError as error:
             raise _store_error(self.path, error) from error
+
+
+def check_in_place(pins: FolderPins) -> None:
+    """Raise FolderDisplacedError unless the next start would find the store that is in use.
+
+    A displaced file is refused until a restart: a store whose files are put back one by one must
+    not be opened in between.
+    """
+    pins.check()
+    with pins.lock:
+        if pins.lasting_failure is None:
+            pins.lasting_failure = _find_displaced(pins)
+        if pins.lasting_failure is None:
+            return
+        users = list(pins.users)
+    # The last connection to close copies its write-ahead log into the store, also a deleted log.
+    # That must be done before another program opens the store, or this one is killed.
+    for user in users:
+        user.close_displaced()
+    connection_of(pins.folder).idle.close_all()
+    raise FolderDisplacedError(pins.lasting_failure)
+
+
+def _find_displaced(pins: FolderPins) -> str | None:
+    """Return the message for a displaced file of the store, if there is one."""
+    # A repair removes the side files, then renames the store, and then its replacement. Looking in
+    # the same order tells each of these steps from a loss.
+    side_files = [path for user in pins.users if (path := user.displaced_file())]
+    is_being_replaced = bool(side_files) and (pins.folder / _REPLACEMENT).exists()
+    try:
+        pins.check(STORE_FILE)
+    except FolderDisplacedError as error:
+        kept_files = pins.folder.glob(f"{KEPT_PREFIX}*")
+        if not any(pins.is_at(STORE_FILE, kept) for kept in kept_files):
+            return message_of(error)
+        pins.unpin(STORE_FILE)
+        pins.pin(STORE_FILE)
+        return None
+    if not side_files or is_being_replaced:
+        return None
+    file = side_files[0]
+    problem = (
+        f"{file} was moved, deleted or replaced while Quorate was using it, so nothing more is "
+        "saved. Do not put it back. Stop Quorate, and start it again"
+    )
+    return Message(problem, code="side-file-displaced", file=file)
+
+
+def _side_file_identity(name: str) -> tuple[int, ...]:
+    numbers = identity(Path(name))
+    # On a FAT disk, macOS gives an empty file another number when it grows.
+    return numbers if LINUX else numbers[:1]
+
+
+def _busy_timeout_s() -> int:
+    """Return how long this thread may wait for another writer."""
+    try:
+        asyncio.get_running_loop()
+    except RuntimeError:
+        return BUSY_TIMEOUT_S
+    return LOOP_BUSY_TIMEOUT_S
 
 
 def connect(path: Path | str) -> sqlite3.Connection:
@@ -422,7 +543,7 @@ def kept_path(folder: Path) -> Path:
 @contextmanager
 def replacing(folder: Path) -> Generator[None]:
     """Keep others from replacing a store. It first finishes an interrupted replacement."""
-    lock = lock_file(folder / f".{STORE_FILE}.lock", BUSY_TIMEOUT_S)
+    lock = lock_file(folder / f".{STORE_FILE}.lock", _busy_timeout_s())
     with writing(folder / STORE_FILE), lock:
         _put_in_place(folder)
         yield

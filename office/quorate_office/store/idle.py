@@ -16,10 +16,10 @@ _RESET = "PRAGMA cache_size = -2000; PRAGMA shrink_memory;"
 
 
 class Idle(NamedTuple):
-    """A connection that nobody uses. `identity` tells its file from a replacement."""
+    """A connection that nobody uses. `identity` tells its files from replacements."""
 
     database: sqlite3.Connection
-    identity: tuple[int, ...]
+    identity: object
     has_change_log: bool
 
 
@@ -41,11 +41,16 @@ class IdleConnections:
         finally:
             with self._lock:
                 self._keepers -= 1
-                while self._idle:
-                    self._idle.pop().database.close()
+            self.close_all()
 
-    def take(self, identity: tuple[int, ...]) -> Idle | None:
-        """Return a connection to this file, if there is one."""
+    def close_all(self) -> None:
+        """Close the connections that are idle now."""
+        with self._lock:
+            while self._idle:
+                self._idle.pop().database.close()
+
+    def take(self, identity: object) -> Idle | None:
+        """Return a connection to these files, if there is one."""
         with self._lock:
             while self._idle:
                 idle = self._idle.pop()

@@ -4,7 +4,7 @@ The signing log is a write-ahead record of what a key has signed or begun:
 
 Rule 1: an entry is written once. Repeating an operation returns the stored bytes, and a conflicting
 operation is refused.
-Rule 2: an entry is synced to disk before its operation takes effect.
+Rule 2: an entry is synced to the file at the log's path before its operation takes effect.
 Rule 3: the log of the machine that generated the keys has the entry `MADE`. A log without it
 belongs to a second copy of the key: that was restored from paper, or the log was lost. Such a log
 does not know what the first copy did.
@@ -107,7 +107,8 @@ class _Section(SigningLog):
 def open_signing_log(file: Path) -> Generator[SigningLog]:
     """Open or create a signing log, with an exclusive lock.
 
-    Raises BlockingIOError if it is locked, ValueError if it is corrupt, and OSError.
+    Raises BlockingIOError if it is locked, ValueError if it is corrupt, and OSError. Writing
+    raises DisplacedError once the file was moved, deleted, replaced or mounted over.
     """
     with LockedFile(file, os.O_APPEND) as locked_file:
         descriptor = locked_file.descriptor
@@ -119,6 +120,7 @@ def open_signing_log(file: Path) -> Generator[SigningLog]:
         def write(line: bytes) -> None:
             write_all(descriptor, line + b"\n")
             sync_file(descriptor)
+            locked_file.check_in_place()
 
         yield SigningLog(complete_lines.splitlines(), write)
 

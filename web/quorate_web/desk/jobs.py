@@ -5,7 +5,8 @@ from contextlib import closing, contextmanager
 from functools import partial
 
 from quorate_office import sharing
-from quorate_office.jobs import code_list, keys, paper, proxies, proxy_holders
+from quorate_office.folder_pins import pinning
+from quorate_office.jobs import code_list, folder_watch, keys, paper, proxies, proxy_holders
 from quorate_office.sign_in.attempts import forget_old_attempts
 from quorate_web.desk.continuous_checks import monitor_of
 from quorate_web.desk.elections import relay_state, turnout
@@ -18,10 +19,17 @@ _HOUR_S = 3600
 
 @contextmanager
 def running(desk: DeskSite) -> Generator[None]:
-    """Run the periodic jobs while the context lasts, and then stop every job."""
+    """Run the periodic jobs while the context lasts, and then stop every job.
+
+    The desk's folder is pinned for as long.
+    """
     # Other desks learn a hosted desk's voting site from the accounts, so it is not announced here.
     site = "" if desk.hosted else desk.served_site
-    with sharing.following(desk.folder, desk.settings.cluster, site), closing(desk.state.jobs):
+    with (
+        pinning(desk.folder),
+        sharing.following(desk.folder, desk.settings.cluster, site),
+        closing(desk.state.jobs),
+    ):
         _schedule(desk)
         yield
 
@@ -29,6 +37,7 @@ def running(desk: DeskSite) -> Generator[None]:
 def _schedule(desk: DeskSite) -> None:
     runner = desk.state.jobs
     get_mailer = partial(mailer_for, desk)
+    folder_watch.schedule(runner, desk.folder)
     runner.compete(desk.folder, lambda: not get_mailer().lacks_login())
     sender_of(desk).schedule()
     code_list.schedule(runner, desk.codes_file, desk.connect)

@@ -35,7 +35,9 @@ from quorate_common.address import is_local_url
 from quorate_common.messages import message_of
 from quorate_office import sharing
 from quorate_office.elections import practice
+from quorate_office.folder_pins import FolderDisplacedError
 from quorate_office.i18n import DESK_LANGUAGES, SOURCE_LANGUAGE, translations
+from quorate_office.jobs.folder_watch import check_folder_in_place
 from quorate_office.lan import lan_url
 from quorate_office.roll.directory import Directory
 from quorate_proto.signing.actions import ID_BYTES
@@ -92,6 +94,10 @@ _OFFLINE_PATHS = {"/mail": "/mail/saved"}
 """The page that stands in for another while the cluster has no majority."""
 _SECRET_FIELDS = ("client_secret", "credential", "heartbeat", "passphrase", "password")
 _NOT_SAVED = lazy("That cannot be done now")
+_ASK_OPERATOR = lazy(
+    "The desk's files were moved, deleted or replaced on its server. Tell the person who runs the "
+    "server. The desk's log says what to do."
+)
 _DONE = {ActionOutcome.DONE, ActionOutcome.ANNULLED}
 
 
@@ -113,6 +119,17 @@ class NeedsServersPage(Page):
     """The page that stands in for another until the cluster has a majority again."""
 
     template = "desk/unreachable.html"
+
+
+@dataclass(frozen=True, kw_only=True)
+class DisplacedFolderPage(Page):
+    """The page that stands in for all others once the desk's folder or store is displaced."""
+
+    template = "desk/displaced_folder.html"
+
+    reason: Text
+    is_secret: bool = True
+    """So it is shown at once. The address of a stored response would be refused too."""
 
 
 class DeskContext(RequestContext):
@@ -349,11 +366,15 @@ def offline_page(function: DeskView) -> Endpoint:
         ctx = DeskContext(request, filled, files)
         _forget_erased_members(ctx.desk)
         try:
+            if request.url.path != LOGIN_PATH:  # only an officer may learn the folder's path
+                check_folder_in_place(ctx.desk.folder)
             with acting_for(ctx.officer):  # The audit log names the officer beside each action.
                 response = await function(ctx)
             return _remember_options(ctx, response)
         except NotFound:
             return ctx.show_message(lazy("This no longer exists"), status=404)
+        except FolderDisplacedError as error:
+            return show_displaced_folder(ctx, error)
         except (LocalError, InvalidRequest, Untrusted) as error:
             return _refusal(ctx, error)
         except PermissionDenied:
@@ -385,6 +406,12 @@ def _remember_options(ctx: DeskContext, response: Response) -> Response:
         max_age = _OPTIONS_KEPT_S if ctx.shows_all else 0
         response.set_cookie(_OPTIONS, "all", max_age=max_age, samesite="strict", httponly=True)
     return response
+
+
+def show_displaced_folder(ctx: DeskContext, error: LocalError) -> Response:
+    """Respond with the page that says that nothing can be saved, and what to do."""
+    reason = _ASK_OPERATOR if ctx.desk.hosted else describe_error(error)
+    return ctx.render_page(DisplacedFolderPage(reason=reason), 503)
 
 
 def _refusal(ctx: DeskContext, error: QuorateError) -> Response:

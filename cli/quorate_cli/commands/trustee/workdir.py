@@ -25,6 +25,8 @@ from quorate_client import LocalError, NotDone, QuorateError
 from quorate_client.files.io import read_file_or_pipe, write_file
 from quorate_client.sealed.files import read_record
 from quorate_client.validation import from_microseconds
+from quorate_common.files.pinning import DisplacedError
+from quorate_office.folder_pins import FolderDisplacedError, pins_of
 from quorate_office.relay.trustee import RelayLink
 from quorate_record.crypto.trustee_keys import TrusteeKeys
 from quorate_record.formats import archive
@@ -88,7 +90,15 @@ class Workdir:
                 names = ", ".join(map(str, key_files)) or "none is here"
                 raise LocalError(f"which key? {names}; give --key FILE, or go to its folder")
             key = key_files[0]
-        return cls(key, parse_file(key, KeyFile.read))
+        workdir = cls(key, parse_file(key, KeyFile.read))
+        workdir.check_in_place()
+        return workdir
+
+    def check_in_place(self) -> None:
+        """Pin the key and its folder. Raises LocalError if either was displaced since then."""
+        pins = pins_of(self.secret.parent)
+        pins.check()
+        pins.check(self.secret.name)
 
     @property
     def signed(self) -> Path:
@@ -153,9 +163,12 @@ def stored_link(folder: Path) -> RelayLink | None:
 @contextmanager
 def use_signing_log(workdir: Workdir) -> Generator[SigningLog]:
     """Open the key's signing log, and report rule violations as Refused."""
+    workdir.check_in_place()  # the command may have waited long for the six words
     try:
         with open_signing_log(workdir.signed) as signing_log:
             yield signing_log
+    except DisplacedError as error:
+        raise FolderDisplacedError.of_entry(error) from None
     except RefusedError as refused:
         raise Refused(str(refused)) from None
     except BlockingIOError:

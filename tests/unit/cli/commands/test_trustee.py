@@ -7,9 +7,11 @@ from pathlib import Path
 
 import pytest
 
+from quorate_cli.commands.trustee.workdir import Workdir
 from quorate_record.formats import archive
 from quorate_record.formats.setup import Announcement
 from quorate_record.trustees.files import AllAccepted, Draft, PublicKeys
+from support.disks.displacements import swap_for_copy
 from support.processes.terminal import Terminal, Typist
 from support.trust import member, record
 from support.trust.stages import AFTER_US, DEFINITION_READ, VECTORS, E, stage
@@ -51,6 +53,28 @@ class Trustee:
         """Type a command, with the trustee's key and six words."""
         hers = ("--key", f"{self._name}.secret", "--words-from", f"{self._name}.words")
         return self._terminal.run("trustee", *words, *hers, exit_code=exit_code)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("displaced", [".", "key"])
+def test_nothing_is_signed_after_a_swap_while_the_words_are_typed(
+    papers: Path, terminal: Terminal, monkeypatch: pytest.MonkeyPatch, displaced: str
+) -> None:
+    trustee = Trustee(terminal, monkeypatch, 1)
+    [key] = papers.glob("*.secret")
+    unlock = Workdir.unlock
+
+    def swap_and_unlock(workdir: Workdir, words_from: Path) -> object:
+        swap_for_copy(key if displaced == "key" else papers)
+        return unlock(workdir, words_from)
+
+    with monkeypatch.context() as patch:
+        patch.setattr(Workdir, "unlock", swap_and_unlock)
+        _, error = trustee.run("accept", "board.definition.json", "--yes", exit_code=6)
+    assert "was replaced or mounted over" in error
+    assert not list(Path().glob("*.accept.json"))
+    monkeypatch.chdir(papers)
+    trustee.run("accept", "board.definition.json", "--yes")
 
 
 @pytest.mark.long

@@ -4,6 +4,7 @@ from pathlib import Path
 
 import pytest
 
+from quorate_common.files.pinning import DisplacedError
 from quorate_record.trustees.keystore import PASSPHRASE_WORDS, WORDS, KeyFile, new_passphrase
 from quorate_record.trustees.session import (
     MADE,
@@ -12,6 +13,7 @@ from quorate_record.trustees.session import (
     accept,
     open_signing_log,
 )
+from support.disks.displacements import DISPLACEMENTS
 from support.trust.stages import DEFINITION_READ, desk_of
 
 SEED, ID = bytes(range(32)), bytes(16)
@@ -48,6 +50,17 @@ def test_the_signing_log_is_locked_against_a_second_command(tmp_path: Path) -> N
     file = tmp_path / "ada.signed"
     with open_signing_log(file), pytest.raises(BlockingIOError), open_signing_log(file):
         pass
+
+
+@pytest.mark.parametrize("displace", DISPLACEMENTS)
+def test_nothing_is_signed_into_a_displaced_log(tmp_path: Path, displace) -> None:
+    file = tmp_path / "ada.signed"
+    fresh = desk_of(1, accepted=False)
+    with open_signing_log(file) as signing_log:
+        displace(file)
+        with pytest.raises(DisplacedError):
+            accept(TrusteeSession(fresh.keys, fresh.election_id, signing_log), DEFINITION_READ)
+        assert signing_log.keys == []
 
 
 def test_nothing_is_signed_if_the_log_cannot_be_written() -> None:

@@ -15,11 +15,13 @@ from starlette.types import ASGIApp, Receive, Scope, Send
 from quorate_client import LocalError
 from quorate_common.address import client_network
 from quorate_common.logs import once_a_minute
+from quorate_office.folder_pins import FolderDisplacedError
+from quorate_office.jobs.folder_watch import check_folder_in_place
 from quorate_web.desk.app import MAX_BODY_BYTES
 from quorate_web.desk.hosted import projector, roles, sign_in
 from quorate_web.desk.hosted.access import Access
 from quorate_web.desk.manual import manual_files
-from quorate_web.desk.request import DeskContext
+from quorate_web.desk.request import DeskContext, show_displaced_folder
 from quorate_web.server.i18n import lazy
 from quorate_web.server.middleware.security import BodyLimitMiddleware
 from quorate_web.server.request import redirect
@@ -93,7 +95,11 @@ class SessionMiddleware:
         # A request that another origin has started gets no session (the package's rule 3).
         is_from_desk = headers.get("sec-fetch-site", "none") in {"none", "same-origin"}
         try:
+            check_folder_in_place(self._access.folder)  # signing in would fail too
             signed_in = await self._access.identify(headers) if is_from_desk else None
+        except FolderDisplacedError as error:
+            ctx = DeskContext(Request(dict(scope, method="GET")), {}, {})
+            return show_displaced_folder(ctx, error)
         except LocalError as error:
             self._log.warning(str(error))
             return PlainTextResponse("The officers' accounts cannot be read.\n", 503)

@@ -9,6 +9,15 @@ from quorate_web.server.i18n import lazy
 TEXTS = {
     # The store
     "store-damaged": lazy("The file %(file)s is damaged. Open “Check and repair” in the settings."),
+    "folder-displaced": lazy(
+        "The folder %(folder)s was moved, deleted or replaced while the desk was running. Stop "
+        "Quorate. Then put the folder back, go to its new place, or restore a backup. Start "
+        "Quorate again there."
+    ),
+    "file-displaced": lazy(
+        "%(file)s was moved, deleted or replaced while the desk was running. Stop Quorate. If the "
+        "file is missing, put it back or restore a backup. Then start Quorate again."
+    ),
     # A shared store
     "store-unavailable": lazy(
         "Too few of the servers answer. Try again in a moment. If it lasts, tell the person who "
