@@ -28,6 +28,8 @@ from quorate_office.checks.backup_status import BackupStatus
 from quorate_operations.backups.archive import read_archive
 from quorate_operations.backups.folder import INCOMING, list_backups
 from quorate_operations.backups.keys import load_identity
+from quorate_operations.backups.maker import BackupMade
+from quorate_operations.cluster_folder import lock_folder
 from quorate_operations.doctor import CHECKS
 from quorate_operations.doctor.model import load_target
 from quorate_operations.recovery.recover import restore
@@ -117,6 +119,21 @@ def test_a_close_replaces_the_backups_made_while_it_was_open(cluster, quorate, t
     assert (first, is_open) == ((before, False), False)
     others = {path.name for path in tmp_path.iterdir() if not path.name.startswith("quorate-")}
     assert others == {"mine.zip.age"}
+
+
+@pytest.mark.parametrize("is_mount_point", [False, True])
+def test_a_vanished_folder_is_reported_and_not_made_again(cluster, tmp_path, is_mount_point):
+    folder = tmp_path / "backups"
+    reports = []
+    with scheduled(cluster, folder, report=reports.append, every=timedelta(seconds=1)):
+        eventually(lambda: reports, "a backup is made")
+        folder.rename(tmp_path / "disk")
+        if is_mount_point:
+            folder.mkdir()
+        eventually(lambda: "mount its disk" in str(reports[-1]), "the loss is reported")
+        assert folder.exists() == is_mount_point
+        (tmp_path / "disk").replace(folder)
+        eventually(lambda: isinstance(reports[-1], BackupMade), "backups go on")
 
 
 def test_an_erased_name_is_in_no_later_backup(cluster, quorate, tmp_path, monkeypatch):
@@ -294,3 +311,14 @@ def test_a_backup_without_the_desks_folder_brings_back_a_shared_desk(tmp_path, c
         assert "quorate desk resume" in told
     for restored in ("desk2", "desk3"):
         assert "ada@example.org" in (tmp_path / restored / "letters.csv").read_text()
+
+
+def test_a_locked_folder_holds_up_only_the_backup_and_only_for_a_time(
+    cluster, tmp_path, monkeypatch
+):
+    monkeypatch.setattr("quorate_operations.backups.maker.LOCK_TIMEOUT_S", 0.2)
+    reports = []
+    with scheduled(cluster, tmp_path, report=reports.append, every=timedelta(seconds=1)):
+        with lock_folder(tmp_path):
+            eventually(lambda: "does not finish" in str(reports[-1:]), "the wait is reported")
+        eventually(lambda: isinstance(reports[-1], BackupMade), "backups go on")

@@ -92,7 +92,7 @@ class Copier:
     """Copies the backups of `folder`, for the scheduler with the id `name`."""
 
     def __init__(self, target: Target, folder: Path, schedule: Schedule, name: str) -> None:
-        self._rclone = Rclone(target, folder / STATE)
+        self._rclone = Rclone(target, folder / STATE, makes_parents=False)
         self._folder = folder
         self._schedule = schedule
         self._name = name

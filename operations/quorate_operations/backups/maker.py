@@ -6,15 +6,17 @@ start beside the only copy of the real one.
 """
 
 import asyncio
-from collections.abc import Iterator, Sequence
-from contextlib import suppress
+import os
+from collections.abc import AsyncGenerator, Iterator, Sequence
+from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
 
-from quorate_client import AsyncClient, Client, Profile, QuorateError
+from quorate_client import AsyncClient, Client, LocalError, Profile, QuorateError
 from quorate_client.files.io import read_file
 from quorate_common import age
+from quorate_common.files.locking import lock_descriptor
 from quorate_common.files.staging import PRIVATE_FOLDER
 from quorate_office.sealed.unfinished import unfinished_sealed_elections
 from quorate_operations.backups.archive import (
@@ -40,12 +42,14 @@ from quorate_operations.cluster_folder import (
     BACKUP_RECIPIENT,
     WEB_SETTINGS,
     file_errors,
-    lock_folder,
 )
 from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse, NodeStatus
 
 SETTLED_TIMEOUT_S = 2.0
 """How long to wait for the list of restores. Without a majority there is no answer."""
+LOCK_TIMEOUT_S = 600.0
+"""How long to wait for another program's backup into the same folder."""
+_LOCK_POLL_S = 0.1
 
 
 @dataclass(frozen=True, slots=True)
@@ -109,13 +113,12 @@ class BackupMaker:
             self.folder.mkdir(PRIVATE_FOLDER, parents=True, exist_ok=True)
 
     async def back_up(self, cluster: Connection) -> BackupMade:
-        """Add a backup to the folder, and prune it. Raises QuorateError."""
-        self.prepare()
+        """Add a backup to the folder that `prepare` has made, and prune it. Raises QuorateError."""
         recipient = load_recipient(self.recipient_file)
         folder = self.folder
         is_settled = await cluster.is_restore_settled()
         nodes = await cluster.survey_nodes()
-        with lock_folder(folder):
+        async with _locked(folder):
             remove_unfinished(folder)
             keys = await self._gather_keys(cluster, nodes, recipient)
             with ArchiveWriter(folder / INCOMING, recipient) as writer:
@@ -215,6 +218,31 @@ class BackupMaker:
             with file_errors(f"{path} cannot be deleted"):
                 path.unlink(missing_ok=True)
         return paths
+
+
+@asynccontextmanager
+async def _locked(folder: Path) -> AsyncGenerator[None]:
+    """Lock a folder without blocking the event loop, which may also supervise the nodes."""
+    with file_errors(folder):
+        descriptor = os.open(folder, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
+    clock = asyncio.get_running_loop().time
+    deadline = clock() + LOCK_TIMEOUT_S
+    try:
+        while not _try_lock(descriptor):
+            if clock() >= deadline:
+                raise LocalError(f"{folder}: another backup does not finish; stop that program")
+            await asyncio.sleep(_LOCK_POLL_S)
+        yield
+    finally:
+        os.close(descriptor)
+
+
+def _try_lock(descriptor: int) -> bool:
+    try:
+        lock_descriptor(descriptor, wait=False)
+    except BlockingIOError:
+        return False
+    return True
 
 
 def _keys_of_unfinished_elections(profile: Profile) -> set[bytes]:

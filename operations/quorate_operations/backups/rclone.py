@@ -84,8 +84,9 @@ class Rclone:
     `pins` is a folder of this machine for the host keys of SFTP servers.
     """
 
-    def __init__(self, target: Target, pins: Path) -> None:
+    def __init__(self, target: Target, pins: Path, *, makes_parents: bool = True) -> None:
         self.target = target
+        self._makes_parents = makes_parents  # of `pins`; a scheduler must not remake its folder
         if named := target.options.get("known_hosts"):
             self._known_hosts = Path(os.path.expanduser(named))  # noqa: PTH111 - never raises
         else:
@@ -235,7 +236,9 @@ class Rclone:
         if not keys.strip():
             raise self._error("no SSH server answers there; check the host and port")
         with file_errors(f"{self._known_hosts.parent} cannot be made"):
-            self._known_hosts.parent.mkdir(PRIVATE_FOLDER, parents=True, exist_ok=True)
+            self._known_hosts.parent.mkdir(
+                PRIVATE_FOLDER, parents=self._makes_parents, exist_ok=True
+            )
         write_file(self._known_hosts, keys)
 
     async def _run(

@@ -4,6 +4,7 @@ The file is only a cache: every backup is complete without it.
 """
 
 import json
+import os
 import secrets
 from collections.abc import Sequence
 from contextlib import suppress
@@ -69,6 +70,11 @@ def _parse_path(text: str | None) -> Path | None:
 
 def _format_path(path: Path | None) -> str | None:
     return None if path is None else str(path.absolute())
+
+
+def has_schedule_files(folder: Path) -> bool:
+    """Return whether a scheduler has used a folder. An empty mount point has no such file."""
+    return any(os.path.exists(folder / name) for name in (ID_FILE, FILE_NAME))  # noqa: PTH110 - never raises
 
 
 def scheduler_id(folder: Path) -> str:

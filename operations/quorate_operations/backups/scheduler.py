@@ -7,6 +7,8 @@ certificates and a new profile need no restart.
 Rule 3: making, copying and reporting are separate tasks, so a slow target delays nothing else.
 Rule 4: of several schedulers, the one with the greatest name whose copying works does it. The nodes
 tell them which that is. Those with the desk's files have the greater names.
+Rule 5: a folder that was in use is never made again. Backups fail until it is back, or another
+folder of backups is in its place. It is not pinned, so its disk can be unmounted and changed.
 """
 
 import asyncio
@@ -24,7 +26,7 @@ from quorate_office.checks.disk_space import space_of
 from quorate_operations.backups.copier import INTERIM, ClusterView, Copier, CopyMade, Sources
 from quorate_operations.backups.maker import BackupMade, BackupMaker, Connection
 from quorate_operations.backups.off_site import note_problem
-from quorate_operations.backups.schedule import scheduler_id
+from quorate_operations.backups.schedule import has_schedule_files, scheduler_id
 from quorate_operations.backups.target import Target
 from quorate_proto.v1.cluster_pb2 import NodeStatus, OffSiteCopy, ReportSchedulerRequest
 
@@ -81,6 +83,7 @@ class Scheduler(BackupMaker):
         async with AsyncClient(profile, timeout_s=self.timeout_s) as client:
             status = await client.cluster_status()
             cluster = Connection(client, profile, status)
+            self.prepare()
             made = await self.back_up(cluster)
             run = _Run(self, ONCE, report)
             if run.copier is not None:
@@ -116,6 +119,7 @@ class _Run:
         target = scheduler.off_site
         self._name = _copier_name(own_id, has_desk=schedule.desk_folder is not None)
         self.copier = Copier(target, scheduler.folder, schedule, own_id) if target else None
+        self._has_used_folder = has_schedule_files(scheduler.folder)
         self._problem = ""  # why the last local backup failed
         self._copy = OffSiteCopy()  # the state of copying, as the nodes are told it
         self._has_tried = asyncio.Event()  # the first backup has succeeded or failed
@@ -126,7 +130,12 @@ class _Run:
 
     async def back_up(self, cluster: Connection) -> None:
         """Make a backup, and return when the next is due (rule 1)."""
+        if self._has_used_folder:
+            self._check_folder()
+        else:
+            self._scheduler.prepare()
         made = await self._scheduler.back_up(cluster)
+        self._has_used_folder = True
         self._set_problem("")
         self._report(made)
         every_s = self._scheduler.schedule.every.total_seconds()
@@ -139,6 +148,7 @@ class _Run:
             if not 0 <= age_s < every_s:
                 return
             await asyncio.sleep(min(poll_s, every_s - age_s))
+            self._check_folder()
             status = await cluster.client.cluster_status()
             if any(node.forgotten > made.backup.forgotten for node in status.nodes):
                 await asyncio.sleep(poll_s)  # an erasure also changes the desk's files
@@ -146,6 +156,15 @@ class _Run:
             has_new_key = bool(_offered_keys(status.nodes) - offered)
             if has_new_key:
                 return
+
+    def _check_folder(self) -> None:
+        """Raise LocalError if the folder is gone (rule 5)."""
+        folder = self._scheduler.folder
+        if not has_schedule_files(folder):
+            raise LocalError(
+                f"{folder} was moved, emptied or unmounted, so no backup is made. Put it back or "
+                "mount its disk. For a new folder there, restart the program that makes backups"
+            )
 
     def backup_failed(self, error: QuorateError) -> None:
         """Record a failed backup, and report it unless the last one failed in the same way."""

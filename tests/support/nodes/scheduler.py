@@ -13,7 +13,7 @@ from quorate_operations.backups.target import Target
 
 
 @contextmanager
-def scheduled(cluster, folder, server=None, **options):
+def scheduled(cluster, folder, server=None, report=None, **options):
     """Run an hourly backup scheduler that polls often. It also copies to `server`, if given."""
     recipient = cluster.folder / "backup.pub"
     target = Target.parse(server.url) if server else None
@@ -25,7 +25,7 @@ def scheduled(cluster, folder, server=None, **options):
     stopping = Event()
 
     async def run():
-        task = asyncio.create_task(scheduler.run(partial(print, file=sys.stderr)))
+        task = asyncio.create_task(scheduler.run(report or partial(print, file=sys.stderr)))
         while not stopping.is_set():  # noqa: ASYNC110 - set by another thread
             await asyncio.sleep(0.1)
         task.cancel()

@@ -72,7 +72,7 @@ class RemoteInMemory:
 @pytest.fixture
 def remote(monkeypatch):
     remote = RemoteInMemory()
-    monkeypatch.setattr(copier, "Rclone", lambda *_: remote)
+    monkeypatch.setattr(copier, "Rclone", lambda *_, **__: remote)
     return remote
 
 

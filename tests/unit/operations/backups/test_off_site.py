@@ -161,6 +161,10 @@ def test_sftp_takes_a_password_or_a_key_and_refuses_a_new_host_key(tmp_path):
         server.start()
         with pytest.raises(LocalError, match=r"host key has changed.*\.off-site/host-key"):
             copy(server, tmp_path / "backups")
+        shutil.rmtree(tmp_path / "backups")
+        with pytest.raises(LocalError, match="cannot be made"):
+            copy(server, tmp_path / "backups")
+        assert not (tmp_path / "backups").exists()
 
 
 def test_a_silent_target_and_a_missing_rclone_are_named(server, tmp_path, monkeypatch):
