@@ -6,6 +6,7 @@ Rule 3: the desk's link holds its secret. It passes through a private file, and 
 command line or a log.
 Rule 4: certificates are renewed before anything connects, because they may have expired.
 Rule 5: no off-site target stops a start. A new one that fails its check replaces no other.
+Rule 6: everything stops once the officer's folder is moved, deleted, replaced or mounted over.
 """
 
 import asyncio
@@ -20,6 +21,7 @@ from pathlib import Path
 from quorate_client import LocalError, NotDone, QuorateError, event_loop
 from quorate_client.files.io import write_file
 from quorate_common.address import is_local_url, parse_address
+from quorate_office.folder_pins import pinning, pins_of
 from quorate_office.lan import LAN_URL_FILE, lan_url
 from quorate_office.portal import RUNNING_FILE
 from quorate_operations.backups.keys import ensure_backup_key
@@ -82,6 +84,7 @@ def start(  # noqa: PLR0913 - one for each option
     link_file = workspace.cluster / DESK_LINK
     deadline = time.monotonic() + FIRST_START_TIMEOUT_S
     with ExitStack() as stack:
+        stack.enter_context(pinning(workspace.folder))
         while not _take_lock(stack, workspace):
             if link := _read_link(link_file):
                 _check_same_options(workspace, port, public_url, lan, off_site)
@@ -277,6 +280,7 @@ async def _run(
         watcher.report_desk(workspace, servers, notes),
         watcher.make_backups(workspace),
         keep_renewing(workspace.cluster, report),
+        _watch_folder(workspace.folder),
         *(_watch_address(server, report) for server in hall_servers),
     )
 
@@ -298,6 +302,20 @@ async def keep_renewing(cluster: Path, report: Report) -> None:
             await asyncio.sleep(WATCH_S)
         if notice := await asyncio.to_thread(_renew, cluster):
             report(notice)
+
+
+async def _watch_folder(folder: Path) -> None:
+    """Raise LocalError once the folder is displaced (rule 6)."""
+    while True:
+        await asyncio.sleep(POLL_S)
+        try:
+            pins_of(folder).check()
+        except LocalError:
+            raise LocalError(
+                f"{folder} was moved, deleted or replaced, so Quorate has stopped. Put it back and "
+                "start again, or name its new place: quorate start FOLDER. If it is lost, see "
+                "`quorate help docs/operations/emergencies/this-computer.md`"
+            ) from None
 
 
 async def _watch_address(server: WebServer, report: Report) -> None:

@@ -182,3 +182,22 @@ def test_an_expired_folder_starts_and_comes_back_from_its_off_site_copy(folder, 
     assert "does not work yet" in reopened["notes"][0]
     assert "Rowing club" in httpx2.get(opened["site"]).text
     stop(again)
+
+
+@pytest.mark.extended
+def test_it_stops_when_its_folder_is_moved_and_goes_on_once_that_is_back(folder, start, capfd):
+    first, opened = start("--port", str(free_ports(PORT_COUNT)))
+    with desk_of(opened) as desk:
+        assert "You are practising" in desk.post("/practice/begin").text
+    moved = folder.rename(folder.with_name("elsewhere"))
+    try:
+        output, _ = first.communicate(timeout=TIMEOUT_S)
+        assert first.returncode == 6
+        assert "Put it back and start again" in output.decode() + capfd.readouterr().err
+        assert not folder.exists()
+    finally:
+        moved.rename(folder)
+    assert not processes(folder)
+    _, opened = start()
+    with desk_of(opened) as desk:
+        assert "You are practising" in desk.get("/").text
