@@ -33,6 +33,7 @@ from quorate_operations.cluster_folder import BACKUP_KEY, BACKUP_RECIPIENT, DESK
 from quorate_operations.lan import LanOptions, LanSite, has_address, plan_site
 from quorate_operations.moved import check_not_moved
 from quorate_operations.pki.due import renew_due
+from quorate_operations.processes.own_thread import run_in_own_thread
 from quorate_operations.processes.process_table import Desk, Service, WebServer
 from quorate_operations.processes.tasks import wait_first
 from quorate_operations.supervisor import run_up, stop_leftovers
@@ -376,7 +377,14 @@ class _Watcher:
             scheduler = replace(scheduler, off_site=_off_site(workspace))
         except LocalError as error:
             report(CopyFailed(f"{error}; start with --off-site again"))
-        await scheduler.run(report)
+        loop = asyncio.get_running_loop()
+
+        def report_in_loop(event: BackupMade | CopyMade | QuorateError) -> None:
+            with suppress(RuntimeError):  # the loop was closed while the disk hung
+                loop.call_soon_threadsafe(report, event)
+
+        # This loop restarts the nodes, so it must not wait for the disk of the backups.
+        await run_in_own_thread(scheduler.run(report_in_loop), "backups")
 
     async def report_desk(
         self, workspace: Workspace, servers: Sequence[WebServer], notes: tuple[str, ...]
