@@ -27,7 +27,7 @@ from quorate_office.store.schema.mail import TABLES as MAIL_TABLES
 from quorate_proto.v1.roll_pb2 import ListVotersRequest
 from quorate_proto.v1.roll_pb2_grpc import RollServiceStub
 from support.browsers.web_app import web_app
-from support.disks.displacements import swap_for_copy
+from support.disks.displacing import replace_with_copy
 from support.nodes.cluster import LocalCluster
 from support.processes import programs
 from support.processes.cli_user import Desk
@@ -140,7 +140,7 @@ def test_a_mailing_stops_in_a_swapped_folder_and_the_next_one_finishes_it(
 
     def finish_and_swap(*arguments, **options):
         finish(*arguments, **options)
-        swap_for_copy(tmp_path)
+        replace_with_copy(tmp_path)
 
     with monkeypatch.context() as patch:
         patch.setattr(Ledger, "finish", finish_and_swap)

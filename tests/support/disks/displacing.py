@@ -1,6 +1,7 @@
 """The ways in which a file or folder leaves its path while a process uses it."""
 
 import shutil
+import subprocess
 from pathlib import Path
 
 
@@ -22,10 +23,7 @@ def delete(path: Path) -> None:
 
 def replace_with_copy(path: Path) -> None:
     copy = path.with_name(f"copy-{path.name}")
-    if path.is_dir():
-        shutil.copytree(path, copy)
-    else:
-        shutil.copy2(path, copy)
+    subprocess.run(["cp", "-a", path, copy], check=True)  # a read here drops SQLite's locks
     move(path)
     copy.rename(path)
 
@@ -36,3 +34,6 @@ def empty(path: Path) -> None:
             delete(entry)
     else:
         path.write_bytes(b"")
+
+
+DISPLACEMENTS = (move, delete, replace_with_copy)

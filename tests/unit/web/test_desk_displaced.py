@@ -12,7 +12,7 @@ from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
 from quorate_web.desk.hosted.app import make_hosted_desk
 from support.browsers.passkeys import signed_in_client
-from support.disks.displacements import delete, move_away
+from support.disks.displacing import aside, delete, move
 from support.fakes.fake_admin_cluster import OfficeStandIn
 from support.nodes.cluster import eventually
 
@@ -35,7 +35,7 @@ def test_the_desk_refuses_until_its_folder_is_back(folder, caplog):
     site = OfficeStandIn().office(folder)
     app = make_desk(site, key)
     with jobs.running(site), TestClient(app, HERE, headers={"Origin": HERE}) as browser:
-        moved = move_away(folder)
+        move(folder)
         eventually(lambda: "put it back" in caplog.text, "the log says what to do")
         assert str(folder) not in browser.get("/").text  # before the officer has logged in
         browser.cookies.set(key.cookie, key.value)
@@ -45,7 +45,7 @@ def test_the_desk_refuses_until_its_folder_is_back(folder, caplog):
             assert str(folder) in response.text
         assert "Beenden Sie Quorate" in browser.get("/?language=de").text
         assert not folder.exists()
-        moved.rename(folder)
+        aside(folder).rename(folder)
         assert "Sailing club" in browser.get("/settings").text
 
 

@@ -11,7 +11,7 @@ from quorate_cli.commands.trustee.workdir import Workdir
 from quorate_record.formats import archive
 from quorate_record.formats.setup import Announcement
 from quorate_record.trustees.files import AllAccepted, Draft, PublicKeys
-from support.disks.displacements import swap_for_copy
+from support.disks.displacing import replace_with_copy
 from support.processes.terminal import Terminal, Typist
 from support.trust import member, record
 from support.trust.stages import AFTER_US, DEFINITION_READ, VECTORS, E, stage
@@ -65,7 +65,7 @@ def test_nothing_is_signed_after_a_swap_while_the_words_are_typed(
     unlock = Workdir.unlock
 
     def swap_and_unlock(workdir: Workdir, words_from: Path) -> object:
-        swap_for_copy(key if displaced == "key" else papers)
+        replace_with_copy(key if displaced == "key" else papers)
         return unlock(workdir, words_from)
 
     with monkeypatch.context() as patch:

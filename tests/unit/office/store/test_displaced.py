@@ -19,7 +19,7 @@ from quorate_office.sealed.passphrase import suggest_passphrase
 from quorate_office.store import database
 from quorate_office.store.database import STORE_FILE, Store
 from quorate_record.trustees.files import Draft
-from support.disks.displacements import DISPLACEMENTS, delete, move_away, swap_for_copy
+from support.disks.displacing import DISPLACEMENTS, aside, delete, move, replace_with_copy
 
 ADD = "INSERT INTO mail_reminders VALUES ('board', ?)"
 READ = "SELECT * FROM mail_reminders"
@@ -57,7 +57,9 @@ def test_a_transaction_is_refused_if_its_file_is_displaced_meanwhile(folder, nam
 def test_a_commit_is_not_acknowledged_if_the_folder_goes_during_it(folder):
     with Store(folder) as store, pytest.raises(FolderDisplacedError), store.transaction() as sql:  # noqa: PT012 - the commit raises
         store.query(ADD, (2,))
-        sql.set_trace_callback(lambda statement: statement == "COMMIT" and swap_for_copy(folder))
+        sql.set_trace_callback(
+            lambda statement: statement == "COMMIT" and replace_with_copy(folder)
+        )
 
 
 @pytest.mark.parametrize("displace", DISPLACEMENTS)
@@ -71,13 +73,13 @@ def test_a_store_that_was_used_is_neither_made_again_nor_shown_empty(
         displace(folder / name)
         with pytest.raises(FolderDisplacedError):
             Store(folder, create=create)
-    assert (folder / name).exists() == (displace is swap_for_copy)
+    assert (folder / name).exists() == (displace is replace_with_copy)
 
 
 def test_a_command_does_not_follow_its_current_folder_away(folder, monkeypatch):
     monkeypatch.chdir(folder)
     with pinning(Path()):
-        swap_for_copy(folder)
+        replace_with_copy(folder)
         with pytest.raises(FolderDisplacedError, match=str(folder)):
             Store(Path())
 
@@ -115,11 +117,11 @@ def test_changes_in_a_displaced_write_ahead_log_are_saved_at_once(folder, displa
 def test_putting_a_store_back_loses_nothing_and_needs_a_restart(folder):
     with pinning(folder), Store(folder) as store:
         store.query(ADD, (2,))
-        moved = move_away(folder / STORE_FILE)
+        move(folder / STORE_FILE)
         with pytest.raises(FolderDisplacedError):
             store.query(ADD, (3,))
         store.close()
-        moved.rename(folder / STORE_FILE)
+        aside(folder / STORE_FILE).rename(folder / STORE_FILE)
         with pytest.raises(FolderDisplacedError):
             Store(folder)
     assert saved(folder) == [1, 2]
@@ -151,7 +153,7 @@ def test_a_first_start_makes_its_store_and_side_files_come_and_go(tmp_path):
 def test_a_backup_takes_a_restored_store_and_refuses_a_missing_one(folder):
     with pinning(Path()):
         assert STORE_FILE in dict(backup_files(folder))
-        swap_for_copy(folder)
+        replace_with_copy(folder)
         assert STORE_FILE in dict(backup_files(folder))
         delete(folder / STORE_FILE)
         with pytest.raises(FolderDisplacedError):
@@ -172,7 +174,7 @@ def test_only_a_restore_makes_the_folder_of_keys_again(folder):
         assert not (folder / FOLDER).exists()
         key.restore(backup, WantedKey(DRAFT.election_id, backup.trustee.signing_key, "", ""), "")
         with pytest.raises(FolderDisplacedError), key.unlock("") as session:  # noqa: PT012 - within one session
-            swap_for_copy(key.path.with_suffix(".signed"))
+            replace_with_copy(key.path.with_suffix(".signed"))
             session.signing_log.record_once("opened", b"ballots")
 
 

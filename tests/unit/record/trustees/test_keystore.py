@@ -13,7 +13,7 @@ from quorate_record.trustees.session import (
     accept,
     open_signing_log,
 )
-from support.disks.displacements import DISPLACEMENTS
+from support.disks.displacing import DISPLACEMENTS
 from support.trust.stages import DEFINITION_READ, desk_of
 
 SEED, ID = bytes(range(32)), bytes(16)
