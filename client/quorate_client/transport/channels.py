@@ -8,7 +8,7 @@ The operating system resolves a host name, again for each new channel. gRPC gets
 
 import asyncio
 import time
-from collections.abc import AsyncGenerator, Callable
+from collections.abc import AsyncGenerator, Callable, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
 
@@ -77,10 +77,10 @@ class Lease:
 
     channel: aio.Channel
     batcher: Batcher
-    addresses: list[ResolvedAddress]  # those that it dials; none if the endpoint is an IP address
     users: int = 0  # the attempts that hold it
     retired: bool = False  # it is lent no more, and closes after its last user
     answered_at: float = 0.0  # when a call was last answered on it, by the monotonic clock
+    addresses: Sequence[ResolvedAddress] = ()  # that it dials, if the endpoint has a host name
 
     async def close(self) -> None:
         """Close the channel; calls in flight fail."""
@@ -124,7 +124,7 @@ class ChannelPool:
         lease = self._leases.get(endpoint)
         if lease is None:
             channel = self._open(endpoint)
-            lease = Lease(channel, Batcher(channel), self._names[endpoint].addresses)
+            lease = Lease(channel, Batcher(channel), addresses=self._names[endpoint].addresses)
             self._leases[endpoint] = lease
 
         lease.users += 1
