@@ -47,8 +47,11 @@ class ClockChecks:
             return False
 
         if await self._replica.read_latest(is_in_doubt, timeout_s):
+            problem = "has leapt past"
+            if wait.at_start:
+                problem = "was not synchronised when the node started, and is past"
             raise NotCommitted(
-                "this node's clock has leapt past the election's time, and it waits up to "
+                f"this node's clock {problem} the election's time, and it waits up to "
                 f"{wait.left_us // SECOND_US + 1} s to see whether that is right"
             )
 
@@ -65,8 +68,10 @@ class ClockChecks:
 
         Only then may the cluster clock be set back to that time.
         """
-        if self._clock.wait is not None:
-            raise NotCommitted("this node's clock has just leapt: try again when its wait is over")
+        wait = self._clock.wait
+        if wait is not None:
+            problem = "is not synchronised" if wait.at_start else "has just leapt"
+            raise NotCommitted(f"this node's clock {problem}: try again when its wait is over")
         if not await self._clock.peers.majority_agrees():
             raise NotCommitted("no majority of the nodes agrees on the time: correct their clocks")
 

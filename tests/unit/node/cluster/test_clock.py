@@ -165,6 +165,15 @@ async def test_an_unsynchronised_clock_closes_nothing_for_two_minutes_after_the_
     assert node.clock.batch_reading_us() == node.wall_us
 
 
+async def test_refusals_during_the_wait_at_the_start_speak_of_no_leap(node):
+    start_unsynchronised(node, NOON + MONTH)
+    await node.run_for_a_moment()
+    with pytest.raises(NotCommitted, match="was not synchronised when the node started"):
+        await node.checks.check_ballots(lambda state: state.elections.values(), 1)
+    with pytest.raises(NotCommitted, match="is not synchronised"):
+        await node.checks.check_setting_back()
+
+
 async def test_the_wait_at_the_start_ends_when_the_clock_is_synchronised(node):
     start_unsynchronised(node, NOON + MONTH)
     await node.run_for_a_moment()
