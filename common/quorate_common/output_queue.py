@@ -33,6 +33,10 @@ BATCH_PAUSE_S = 0.01
 """The pause after a write. A busy server's lines then share a wake-up and a system call."""
 
 
+def _pause() -> None:
+    threading.Event().wait(BATCH_PAUSE_S)  # `time.sleep` fails under libfaketime, as in chaos runs
+
+
 class _QueuedStream(io.RawIOBase):
     """A binary stream whose bytes a thread passes on to `target`."""
 
@@ -86,7 +90,7 @@ class _QueuedStream(io.RawIOBase):
             for item in batch:
                 if isinstance(item, threading.Event):
                     item.set()
-            time.sleep(BATCH_PAUSE_S)
+            _pause()
 
     def _write_all(self, content: bytes) -> bool:
         """Write to the target, however long that takes. Return whether it worked."""
@@ -94,7 +98,7 @@ class _QueuedStream(io.RawIOBase):
             while content:
                 written = self._target.write(content)
                 if written is None:  # somebody has made the descriptor non-blocking
-                    time.sleep(BATCH_PAUSE_S)
+                    _pause()
                 else:
                     content = content[written:]
         except (OSError, ValueError):  # a full disk, a reader that has gone, a closed stream

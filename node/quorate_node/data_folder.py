@@ -11,10 +11,10 @@ A note beside the data folder names that file.
 
 import asyncio
 import os
-import time
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
+from threading import Event
 from typing import NoReturn
 
 from quorate_common.files.reading import read_bytes
@@ -82,7 +82,7 @@ class DataFolder:
     def stop_node(self, error: FailStop) -> NoReturn:
         """Exit as `fail_stop` does, and leave the note if a file is missing."""
         if isinstance(error, DataDisplaced):
-            time.sleep(NOTE_DELAY_S)
+            Event().wait(NOTE_DELAY_S)  # `time.sleep` fails under libfaketime, as in chaos runs
             with suppress(OSError):  # the node's whole folder may have gone
                 if not error.path.exists():
                     atomic_write(self._note, os.fsencode(error.path.relative_to(self.path)))
