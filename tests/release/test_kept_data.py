@@ -12,7 +12,7 @@ import pytest
 from quorate_replication.state.snapshot import load
 from release.archives import check_reports, check_roll, counts, expected, unpack
 from release.make_data import KEPT, TRUSTEES
-from release.user import KEPT_PORT, REJECTED, RELEASES, kept_ports, skipping_0_4_in_gate
+from release.user import KEPT_PORT, REJECTED, RELEASES, kept_ports, skipping_0_4_and_0_5_in_gate
 from support.nodes.cluster import eventually
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
@@ -33,7 +33,7 @@ def check_record(user, election):
     user.run("verify", f"{election}-千尋.ballot", record, "--number", number)
 
 
-@pytest.fixture(params=skipping_0_4_in_gate(RELEASES))
+@pytest.fixture(params=skipping_0_4_and_0_5_in_gate(RELEASES))
 def release(request):
     return request.param
 

@@ -11,7 +11,14 @@ from quorate_office.mail.queue import MailQueue, State
 from quorate_office.roll.credentials import CodeList
 from release.archives import check_reports, counts, expected, unpack
 from release.make_desk_data import KEPT_DESKS, MEMBERS, OWN_WORDS, type_in
-from release.user import KEPT_PORT, REJECTED, RELEASES, kept_ports, repetition, skipping_0_4_in_gate
+from release.user import (
+    KEPT_PORT,
+    REJECTED,
+    RELEASES,
+    kept_ports,
+    repetition,
+    skipping_0_4_and_0_5_in_gate,
+)
 from support.services.mail_server import MailServer, text_of
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
@@ -20,7 +27,7 @@ WITHOUT_STORE = ("dc8bcef", "c8ffd9a")
 """Their officers have loose files. The second is the last such commit, and no release."""
 
 
-@pytest.fixture(params=[*skipping_0_4_in_gate(RELEASES[1:]), repetition("c8ffd9a")])
+@pytest.fixture(params=[*skipping_0_4_and_0_5_in_gate(RELEASES[1:]), repetition("c8ffd9a")])
 def commit(request):
     return request.param
 

@@ -43,9 +43,10 @@ def newest_in_gate(commits: Sequence[str], *values: object) -> list[Any]:
     return [*(repetition(*values, each) for each in earlier), pytest.param(*values, newest)]
 
 
-def skipping_0_4_in_gate(commits: Sequence[str]) -> list[Any]:
-    """Return parameters for each commit. The data of 0.5 has the layout of 0.4's, and more."""
-    return [repetition(commit) if commit == "18a21604" else commit for commit in commits]
+def skipping_0_4_and_0_5_in_gate(commits: Sequence[str]) -> list[Any]:
+    """Return parameters for each commit. The data of 0.6 has their layout, and more."""
+    skipped = ("18a21604", "5f69ddb1")
+    return [repetition(commit) if commit in skipped else commit for commit in commits]
 
 
 class User:
