@@ -370,7 +370,8 @@ async def log_format_upgrades(
         for node in statuses:
             if _lacks_latest_format(node) and node.name not in logged_names:
                 log.info(
-                    "%s runs %s, which can't read format %d: it is switched on once %s is updated",
+                    "%s runs %s, which can't read format %d: it is switched on once %s is updated,"
+                    " unless the upgrade is held",
                     node.name,
                     node.version or "an unknown version",
                     LATEST_FORMAT,
