@@ -36,6 +36,7 @@ from quorate_operations.provision.plan import CLIENT_PORT
 
 COMPOSE_FILE = Path("docker-compose.yml")
 _LABEL = "com.docker.compose."
+_FOLDER_LABEL = f"{_LABEL}project.working_dir"
 _NODE = re.compile(r"n[1-9]")  # as `quorate compose init` names them
 _NETWORK = "cluster"  # the nodes' network in docker-compose.yml
 _PUBLISHED = "{{.HostIp}}:{{.HostPort}}"
@@ -84,17 +85,22 @@ class Project:
         return flags
 
     @property
-    def label(self) -> str:
-        """The label of this project's containers."""
-        name = self.name
-        if not name and not self.file:
-            name = os.environ.get("COMPOSE_PROJECT_NAME")
-        if name:
-            return f"{_LABEL}project={name}"
+    def selected_name(self) -> str | None:
+        """The name by which the project is found, or None if it is found by its folder."""
+        if self.name or self.file:
+            return self.name
+        return os.environ.get("COMPOSE_PROJECT_NAME")
+
+    @property
+    def folders(self) -> tuple[str, str]:
+        """The real paths of the folders in which it may have been started, the likelier first.
+
+        They differ if the Compose file itself is a symbolic link.
+        """
         first_file = os.environ.get("COMPOSE_FILE", "").split(os.pathsep)[0]
         compose_file = self.file or Path(first_file or COMPOSE_FILE)
-        folder = compose_file.resolve().parent
-        return f"{_LABEL}project.working_dir={folder}"
+        linked_file = Path(os.path.realpath(compose_file))
+        return os.path.realpath(compose_file.parent), str(linked_file.parent)
 
 
 @dataclass(frozen=True, slots=True)
@@ -146,10 +152,7 @@ def docker_bytes(*arguments: str) -> bytes:
 
 def find_nodes(project: Project) -> dict[str, Container]:
     """Return the nodes' containers, sorted by name. Raises LocalError if there are none."""
-    container_ids = docker(
-        *("ps", "--all", "--quiet", "--no-trunc"),
-        *("--filter", f"label={project.label}", "--filter", f"label={_LABEL}oneoff=False"),
-    ).split()
+    container_ids = _find_containers(project)
     lines = []
     if container_ids:
         lines = docker("inspect", "--format", _INSPECT_FORMAT, *container_ids).splitlines()
@@ -157,7 +160,8 @@ def find_nodes(project: Project) -> dict[str, Container]:
     nodes = [container for container in containers if _NODE.fullmatch(container.service)]
     projects = sorted({node.project for node in nodes})
     if not nodes:
-        where = project.label.removeprefix(_LABEL)
+        name = project.selected_name
+        where = f"project={name}" if name else f"project.working_dir={project.folders[0]}"
         raise LocalError(
             f"no nodes of a compose project here ({where}); start them with `docker compose up`, "
             "or name another with --project or --file"
@@ -165,6 +169,25 @@ def find_nodes(project: Project) -> dict[str, Container]:
     if len(projects) > 1:
         raise LocalError(f"which project? name one of {', '.join(projects)} with --project")
     return {node.service: node for node in sorted(nodes, key=lambda node: node.service)}
+
+
+def _find_containers(project: Project) -> list[str]:
+    """Return the ids of a project's containers, without those of `docker compose run`."""
+    listing = ("ps", "--all", "--no-trunc", "--filter", f"label={_LABEL}oneoff=False")
+    if name := project.selected_name:
+        return docker(*listing, "--quiet", "--filter", f"label={_LABEL}project={name}").split()
+
+    # Compose records the folder as the user's shell spelled it, perhaps through symbolic links.
+    columns = '{{.ID}}\t{{.Label "' + _FOLDER_LABEL + '"}}'
+    ids_by_folder: dict[str, list[str]] = {}
+    for line in docker(*listing, "--format", columns).splitlines():
+        container_id, _, folder = line.partition("\t")
+        if folder:
+            ids_by_folder.setdefault(os.path.realpath(folder), []).append(container_id)
+    for folder in project.folders:
+        if folder in ids_by_folder:
+            return ids_by_folder[folder]
+    return []
 
 
 def find_network(project: str) -> Network:

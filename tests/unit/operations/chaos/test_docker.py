@@ -27,7 +27,12 @@ with (pathlib.Path(__file__).parent / "asked").open("a") as asked:
 key = next((key for key in answers if " ".join(words).startswith(key)), None)
 if key is None:
     sys.exit("Error: no such thing")
-sys.stdout.write(answers[key])
+lines = answers[key].splitlines(keepends=True)
+if key == "inspect":
+    lines = [line for line in lines if "id-{2}{1}".format(*line.split()) in words]
+if key == "ps" and "--quiet" in words:
+    lines = [line.split()[0] + "\\n" for line in lines]
+sys.stdout.writelines(lines)
 """
 NETWORK = "p_cluster"
 
@@ -38,6 +43,7 @@ class Engine:
 
     folder: Path
     lines: dict[str, str] = field(default_factory=dict[str, str])
+    started_in: dict[str, Path] = field(default_factory=dict[str, Path])
 
     def container(  # noqa: PLR0913  one argument per thing that is told of it
         self,
@@ -48,10 +54,12 @@ class Engine:
         networks: tuple[str, ...] = (NETWORK,),
         project: str = "p",
         address: str = "172.30.0.2",
+        started_in: str = ".",
     ) -> None:
         inside = "".join(f"{network}={address} " for network in networks)
         fields = (f"id-{service}", project, service, status, str(exit_code), inside, "")
         self.lines[service + project] = "\t".join(fields)
+        self.started_in[service + project] = self.folder / started_in
         self._tell()
 
     def asked(self, *verbs: str) -> list[list[str]]:
@@ -62,7 +70,7 @@ class Engine:
 
     def _tell(self) -> None:
         answers = {
-            "ps": " ".join(f"id-{line}" for line in self.lines),
+            "ps": "".join(f"id-{key}\t{folder}\n" for key, folder in self.started_in.items()),
             "inspect": "\n".join(self.lines.values()) + "\n",
             "network ls": f"0123456789abcdef\t{NETWORK}\tcluster\n8888\tp_more\tmore\n",
             "network inspect": "\n",
@@ -83,6 +91,7 @@ def engine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Engine:
     for variable in ("COMPOSE_PROJECT_NAME", "COMPOSE_FILE"):
         monkeypatch.delenv(variable, raising=False)
     monkeypatch.setattr("quorate_operations.chaos.docker.has_iptables", lambda: False)
+    monkeypatch.chdir(tmp_path)
     return Engine(tmp_path)
 
 
@@ -107,40 +116,61 @@ def test_only_node_services_are_listed_as_nodes(engine: Engine) -> None:
 
 
 @pytest.mark.parametrize(
-    ("project", "variable", "label"),
+    ("project", "variable", "name"),
     [
-        (Project(), None, "project.working_dir={here}"),
-        (Project(file=Path("elsewhere/my.yml")), None, "project.working_dir={here}/elsewhere"),
-        (Project("mine"), None, "project=mine"),
-        (Project("mine", Path("elsewhere/my.yml")), "other", "project=mine"),
-        (Project(), "other", "project=other"),
-        (Project(file=Path("my.yml")), "other", "project.working_dir={here}"),
+        (Project("mine"), "", "mine"),
+        (Project("mine", Path("elsewhere/my.yml")), "other", "mine"),
+        (Project(), "other", "other"),
     ],
 )
-def test_a_project_is_selected_by_name_or_else_by_file(
-    engine: Engine,
-    monkeypatch: pytest.MonkeyPatch,
-    project: Project,
-    variable: str | None,
-    label: str,
+def test_a_project_is_selected_by_name(
+    engine: Engine, monkeypatch: pytest.MonkeyPatch, project: Project, variable: str, name: str
 ) -> None:
-    monkeypatch.chdir(engine.folder)
-    if variable is not None:
-        monkeypatch.setenv("COMPOSE_PROJECT_NAME", variable)
+    monkeypatch.setenv("COMPOSE_PROJECT_NAME", variable)
     engine.container("n1")
     assert compose(project).names == ["n1"]
-    wanted = f"label=com.docker.compose.{label.format(here=engine.folder)}"
-    assert wanted in engine.asked("ps")[0]
+    assert f"label=com.docker.compose.project={name}" in engine.asked("ps")[0]
     assert "label=com.docker.compose.oneoff=False" in engine.asked("ps")[0]
 
 
-def test_the_environment_may_name_the_files(
-    engine: Engine, monkeypatch: pytest.MonkeyPatch
+@pytest.mark.parametrize(
+    ("started_in", "project", "variables"),
+    [
+        (".", Project(), {}),
+        ("real", Project(file=Path("real/my.yml")), {}),
+        (".", Project(file=Path("my.yml")), {"COMPOSE_PROJECT_NAME": "other"}),
+        ("real", Project(), {"COMPOSE_FILE": os.pathsep.join(("real/one.yml", "other/two.yml"))}),
+        ("link", Project(file=Path("real/my.yml")), {}),
+        ("link", Project(file=Path("link/my.yml")), {}),
+        ("real", Project(file=Path("link/my.yml")), {}),
+        (".", Project(file=Path("linked.yml")), {}),
+        ("real", Project(file=Path("linked.yml")), {}),
+    ],
+)
+def test_a_project_without_a_name_is_found_by_its_real_folder(
+    engine: Engine,
+    monkeypatch: pytest.MonkeyPatch,
+    started_in: str,
+    project: Project,
+    variables: dict[str, str],
 ) -> None:
-    monkeypatch.setenv("COMPOSE_FILE", os.pathsep.join(("/here/one.yml", "/there/two.yml")))
-    engine.container("n1")
-    compose(Project())
-    assert "label=com.docker.compose.project.working_dir=/here" in engine.asked("ps")[0]
+    Path("real").mkdir()
+    Path("link").symlink_to("real")
+    Path("linked.yml").symlink_to("real/my.yml")
+    for variable, value in variables.items():
+        monkeypatch.setenv(variable, value)
+    engine.container("n1", started_in=started_in)
+    engine.container("n1", project="q", started_in="other")
+
+    assert compose(project).names == ["n1"]
+    assert engine.asked("inspect")[0][3:] == ["id-n1p"]
+    assert "label=com.docker.compose.oneoff=False" in engine.asked("ps")[0]
+
+
+def test_the_project_of_another_folder_is_not_taken(engine: Engine) -> None:
+    engine.container("n1", started_in="other")
+    with pytest.raises(LocalError, match=f"no nodes .*working_dir={engine.folder}"):
+        compose(Project())
 
 
 def test_of_two_projects_one_must_be_named(engine: Engine) -> None:
