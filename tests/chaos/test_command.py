@@ -48,7 +48,7 @@ def test_interrupted_run_removes_its_cluster_and_leaves_the_users_alone(tmp_path
         text=True,
     ) as process:
         for line in process.stdout:
-            if re.match(r" *\d+\.\d s  (kill|pause)-", line):
+            if re.match(r" *\d+\.\d s  (kill|pause|partition)-", line):
                 break
         process.send_signal(signal.SIGINT)
         _, errors = process.communicate()

@@ -33,8 +33,17 @@ def test_every_kind_has_a_fault_and_every_fault_a_kind() -> None:
 @pytest.mark.parametrize("nodes", [3, 5])
 def test_every_minute_kills_the_leader_a_majority_and_all_and_pauses_a_node(catalog, nodes) -> None:
     for seed in range(100):
-        first_four = {planned.kind for planned in draw_schedule(seed, 60, catalog(nodes))[:4]}
-        assert first_four == {"kill-leader", "kill-majority", "kill-all", "pause-leader"}
+        essential = {planned.kind for planned in draw_schedule(seed, 60, catalog(nodes))[1:5]}
+        assert essential == {"kill-leader", "kill-majority", "kill-all", "pause-leader"}
+
+
+@pytest.mark.parametrize(
+    ("catalog", "kind"), [(process_kinds, "partition-leader"), (compose_kinds, "disconnect-leader")]
+)
+@pytest.mark.parametrize("seconds", [1, 60])
+def test_every_run_begins_with_a_network_fault(catalog, kind, seconds) -> None:
+    for seed in range(20):
+        assert draw_schedule(seed, seconds, catalog(3))[0].kind == kind
 
 
 def test_a_seed_gives_the_same_schedule_whatever_the_order_of_the_kinds() -> None:

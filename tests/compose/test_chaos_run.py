@@ -13,7 +13,6 @@ from compose.image import IMAGE
 from support.processes import programs
 
 pytestmark = needs_engine
-SEED = 0  # its first fault kills the leader
 
 
 @pytest.fixture
@@ -35,7 +34,7 @@ def test_short_run_passes_and_leaves_nothing_of_its_project(
     variables: Mapping[str, str], checkout: Path
 ) -> None:
     assert variables["QUORATE_IMAGE"] == IMAGE
-    options = ("--compose", f"--image={IMAGE}", "--seconds=1", f"--seed={SEED}", "--json")
+    options = ("--compose", f"--image={IMAGE}", "--seconds=1", "--seed=0", "--json")
     ran = programs.run("quorate", "chaos", "run", *options, timeout_s=600)
 
     assert ran.returncode == 0, ran
@@ -43,8 +42,8 @@ def test_short_run_passes_and_leaves_nothing_of_its_project(
     ballots = report["ballots"]
     assert report["passed"]
     assert ballots["acknowledged"] - ballots["annulled"] == ballots["counted"] > 0
-    assert [fault["kind"] for fault in report["faults"]["events"]] == ["kill-leader"]
-    assert re.search(r"\d s  kill-leader: killing n\d \(leader\)", ran.stderr)
+    assert [fault["kind"] for fault in report["faults"]["events"]] == ["disconnect-leader"]
+    assert re.search(r"\d s  disconnect-leader: taking n\d \(leader\) off", ran.stderr)
     assert report["faults"]["left_out"]["full-disk"] == "only without --compose"
     assert "PASSED" in (checkout / "chaos-report/report.html").read_text()
     assert (checkout / "chaos-report/logs/n3.log").read_text().strip()

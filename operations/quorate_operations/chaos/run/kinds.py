@@ -20,6 +20,16 @@ class Pairing(enum.Enum):
     NEVER = enum.auto()
 
 
+class Priority(enum.IntEnum):
+    """How sure a kind is to come. A slow machine skips only faults of the last priority."""
+
+    REQUIRED = enum.auto()
+    """It comes first, in every run however short."""
+    ESSENTIAL = enum.auto()
+    """It comes next, if the schedule has room."""
+    RANDOM = enum.auto()
+
+
 def always_possible() -> str:
     """Return no reason, as `why_not` of a kind that needs nothing."""
     return ""
@@ -37,7 +47,6 @@ class Kind(Generic[Cluster_contra]):
             `majority` or `all`, that is applied when the fault begins.
         seconds: the shortest and the longest time for which it is held.
         why_not: returns why this machine cannot inject it, or "".
-        is_essential: it comes early, and a slow machine does not skip it.
         is_irreversible: it comes at most once, and before all others.
         harms_disk: it slows down or fills the disk of a running node.
         cuts_power: it simulates a power cut, for which it copies the node's disk.
@@ -50,7 +59,7 @@ class Kind(Generic[Cluster_contra]):
     seconds: tuple[float, float] = (0.5, 3.0)
     pairing: Pairing = Pairing.SUDDEN
     why_not: Callable[[], str] = always_possible
-    is_essential: bool = False
+    priority: Priority = Priority.RANDOM
     is_irreversible: bool = False
     harms_disk: bool = False
     cuts_power: bool = False

@@ -9,7 +9,7 @@ from quorate_client import QuorateError
 from quorate_operations.chaos.run.active_fault import ActiveFault, Planned
 from quorate_operations.chaos.run.availability import Harm, majority_can_work, to_nodes
 from quorate_operations.chaos.run.cluster.base import NodeError
-from quorate_operations.chaos.run.kinds import C, Kind
+from quorate_operations.chaos.run.kinds import C, Kind, Priority
 from quorate_operations.chaos.run.narrator import Narrator
 from quorate_operations.chaos.run.records import Fault
 from quorate_operations.chaos.run.tools import ToolError
@@ -42,6 +42,8 @@ class Nemesis(Generic[C]):
         self._kinds = {kind.name: kind for kind in kinds}
         self._narrator = narrator
         self._claimed_nodes: set[str] = set()
+        self._followed_kinds: set[str] = set()
+        """The kinds that had their own entry. One that came only beside another is still due."""
 
     async def run(self, schedule: Sequence[Planned], until_s: float) -> None:
         """Follow the schedule until it ends, or the next fault would last beyond `until_s`.
@@ -52,6 +54,7 @@ class Nemesis(Generic[C]):
         for planned in schedule:
             if self._is_too_late(planned, until_s):
                 break
+            self._followed_kinds.add(planned.kind)
             await asyncio.sleep(planned.pause_s)
             await self._inject_with_partner(planned)
             await self._cluster.wait_ready()
@@ -60,8 +63,8 @@ class Nemesis(Generic[C]):
     def _is_too_late(self, planned: Planned, until_s: float) -> bool:
         if len(self.faults) < MIN_FAULTS:
             return False
-        is_first_of_kind = all(fault.kind != planned.kind for fault in self.faults)
-        if is_first_of_kind and self._kinds[planned.kind].is_essential:
+        is_first_of_kind = planned.kind not in self._followed_kinds
+        if is_first_of_kind and self._kinds[planned.kind].priority is not Priority.RANDOM:
             return False
         return self._narrator.now() + planned.pause_s + planned.longest_s > until_s
 

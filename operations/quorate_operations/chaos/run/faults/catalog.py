@@ -18,15 +18,15 @@ from quorate_operations.chaos.run.faults import (
     power,
     processes,
 )
-from quorate_operations.chaos.run.kinds import Kind, Pairing, always_possible
+from quorate_operations.chaos.run.kinds import Kind, Pairing, Priority, always_possible
 
 
 def process_kinds(nodes: int) -> list[Kind[ProcessCluster]]:
     """Return the kinds for a cluster of processes. Some need root or further programs."""
     return [
         *_node_kinds(nodes),
-        *_partition_kinds("partition", partitions.by_relay, always_possible),
-        *_partition_kinds("packets", partitions.by_packets, namespace.why_not),
+        *_partition_kinds("partition", partitions.by_relay, always_possible, Priority.REQUIRED),
+        *_partition_kinds("packets", partitions.by_packets, namespace.why_not, Priority.RANDOM),
         *_link_kinds(nodes),
         *_clock_kinds(nodes),
         *_disk_kinds(nodes),
@@ -45,7 +45,7 @@ def compose_kinds(nodes: int) -> list[Kind[ComposeCluster]]:
     )
     return [
         *_node_kinds(nodes),
-        disconnect("disconnect-leader", targets=("leader",)),
+        disconnect("disconnect-leader", targets=("leader",), priority=Priority.REQUIRED),
         disconnect("disconnect-follower", targets=any_follower(nodes)),
     ]
 
@@ -65,17 +65,17 @@ def _node_kinds(nodes: int) -> list[Kind[Cluster]]:
     pause = partial(Kind[Cluster], inject=processes.pause, action="freezing {target}")
     return [
         kill("kill-follower", targets=any_follower(nodes)),
-        kill("kill-leader", targets=("leader",), is_essential=True),
+        kill("kill-leader", targets=("leader",), priority=Priority.ESSENTIAL),
         kill(
             "kill-majority",
             action="killing {target}, which leaves no majority",
             targets=("majority",),
             seconds=(0.3, 2.0),
-            is_essential=True,
+            priority=Priority.ESSENTIAL,
         ),
-        kill("kill-all", targets=("all",), seconds=(0.2, 1.5), is_essential=True),
+        kill("kill-all", targets=("all",), seconds=(0.2, 1.5), priority=Priority.ESSENTIAL),
         pause("pause-follower", targets=any_follower(nodes), seconds=(0.2, 4.0)),
-        pause("pause-leader", targets=("leader",), seconds=(1.5, 4.0), is_essential=True),
+        pause("pause-leader", targets=("leader",), seconds=(1.5, 4.0), priority=Priority.ESSENTIAL),
         Kind(
             "restart-storm",
             inject=processes.restart_storm,
@@ -102,7 +102,7 @@ def _node_kinds(nodes: int) -> list[Kind[Cluster]]:
 
 
 def _partition_kinds(
-    prefix: str, method: partitions.Method, why_not: Callable[[], str]
+    prefix: str, method: partitions.Method, why_not: Callable[[], str], of_leader: Priority
 ) -> list[Kind[ProcessCluster]]:
     kind = partial(Kind[ProcessCluster], seconds=(1.0, 3.5), pairing=Pairing.HELD, why_not=why_not)
     return [
@@ -111,6 +111,7 @@ def _partition_kinds(
             inject=partial(partitions.partition, method, partitions.one_node),
             action="cutting {target} off from its peers",
             targets=("leader",),
+            priority=of_leader,
         ),
         kind(
             f"{prefix}-halves",
