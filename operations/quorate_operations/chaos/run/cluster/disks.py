@@ -1,11 +1,12 @@
 """A disk for each node: an ext4 image on a loop device, which can be filled, frozen or cut off.
 
-Without root the disk is a plain folder, and none of these faults is possible.
+Without root the disk is a plain folder, and only its data folder can be moved away.
 """
 
 import asyncio
 import contextlib
 import os
+import shutil
 import signal
 import subprocess
 from collections.abc import Sequence
@@ -74,6 +75,7 @@ class Disk:
         """The node's data folder."""
         self._image = folder / "disk.img"
         self._captured_image = folder / "captured.img"
+        self._moved_data = folder / "moved"
         self._ballast = self.mount_point / "ballast"
 
     async def create(self) -> None:
@@ -142,6 +144,23 @@ class Disk:
     def make_room(self) -> None:
         """Undo `fill`."""
         self._ballast.unlink(missing_ok=True)
+
+    def move_data_away(self) -> None:
+        """Copy the data folder and delete it, as `mv` does between disks. Pause the node first."""
+        try:
+            shutil.copytree(self.data, self._moved_data, symlinks=True)
+            shutil.rmtree(self.data)
+        except OSError as error:
+            raise ToolError(f"{self.data} cannot be moved: {error}") from error
+
+    async def put_data_back(self) -> None:
+        """Undo `move_data_away`, in place of anything that is there now."""
+        if not self._moved_data.exists():
+            return
+        await run_tool("rm", "-rf", str(self.data))
+        await run_tool("mv", str(self._moved_data), str(self.data))
+        if self.is_image:  # a later power cut must not lose the copy
+            await run_tool("sync", "--file-system", str(self.data))
 
     async def _mount(self) -> None:
         paths = (str(self._image), str(self.mount_point))

@@ -14,6 +14,7 @@ from pathlib import Path
 
 from quorate_operations.chaos.run.cluster import clocks
 from quorate_operations.chaos.run.cluster.base import NodeError
+from quorate_operations.chaos.run.cluster.log_pipe import LogPipe
 from quorate_operations.chaos.run.waiting import finish
 from quorate_operations.processes.spawn import last_line
 
@@ -27,6 +28,7 @@ class NodeProcess:
     def __init__(self, name: str, log: Path) -> None:
         self.name = name
         self.log = log
+        self.log_pipe = LogPipe(log)
         self._process: asyncio.subprocess.Process | None = None
         self._log_start = 0
 
@@ -42,6 +44,8 @@ class NodeProcess:
 
     def describe_exit(self) -> str:
         """Return its latest exit status, with the last line that it wrote."""
+        if not self.running:
+            self.log_pipe.close()
         line = last_line(self.log, self._log_start) or "no message"
         return f"{self.name} ended ({self._latest().returncode}): {line}"
 
@@ -65,6 +69,8 @@ class NodeProcess:
         """Wait for its end, and return the exit status, which is negative for a signal."""
         process = self._latest()
         status = await process.wait()
+        if not self.running:  # it may have been started again meanwhile
+            self.log_pipe.close()
         clocks.remove_leftovers(process.pid)
         return status
 
@@ -87,15 +93,19 @@ class NodeProcess:
             raise NodeError(self.describe_exit())
 
     async def _spawn(self, command: Sequence[str]) -> None:
-        with self.log.open("ab") as log:
-            self._log_start = log.tell()
+        output = self.log_pipe.open()
+        try:
+            self.log.touch()
+            self._log_start = self.log.stat().st_size
             self._process = await asyncio.create_subprocess_exec(
                 *command,
                 stdin=asyncio.subprocess.DEVNULL,
-                stdout=log,
-                stderr=log,
+                stdout=output,
+                stderr=output,
                 start_new_session=True,
             )
+        finally:
+            os.close(output)
 
     def _latest(self) -> asyncio.subprocess.Process:
         if self._process is None:

@@ -13,6 +13,7 @@ from quorate_operations.chaos.run.faults import (
     clocks,
     containers,
     disks,
+    host,
     links,
     partitions,
     power,
@@ -31,6 +32,7 @@ def process_kinds(nodes: int) -> list[Kind[ProcessCluster]]:
         *_clock_kinds(nodes),
         *_disk_kinds(nodes),
         *_power_kinds(nodes),
+        *_host_kinds(nodes),
     ]
 
 
@@ -231,4 +233,19 @@ def _power_kinds(nodes: int) -> list[Kind[ProcessCluster]]:
     return [
         kind("power-cut-one", targets=any_node(nodes), seconds=(0.1, 1.5)),
         kind("power-cut-all", targets=("all",), seconds=(0.1, 1.0)),
+    ]
+
+
+def _host_kinds(nodes: int) -> list[Kind[ProcessCluster]]:
+    kind = partial(Kind[ProcessCluster], seconds=(1.5, 3.0), pairing=Pairing.NEVER)
+    vanish = partial(kind, inject=host.vanished_folder, action="taking the data folder of {target}")
+    return [
+        kind(
+            "stalled-log",
+            inject=host.stalled_log,
+            action="no longer reading the logs of {target}",
+            targets=(host.KILLED, host.STOPPED),
+        ),
+        vanish("vanished-folder", targets=("all",)),
+        vanish("vanished-folder-one", targets=any_node(nodes)),
     ]
