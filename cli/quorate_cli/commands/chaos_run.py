@@ -32,6 +32,7 @@ class _Arguments:
     seconds: int
     seed: int
     nodes: int
+    kinds: tuple[str, ...]
     out: Path
     compose_file: Path | None
     image: str | None
@@ -45,6 +46,8 @@ class _Arguments:
             words += ["--seconds", str(self.seconds)]
         if self.nodes != NODE_COUNTS[0]:
             words += ["--nodes", str(self.nodes)]
+        if self.kinds:
+            words += ["--kinds", ",".join(self.kinds)]
         if self.compose_file is not None:
             words.append("--compose")
         if self.compose_file not in (None, COMPOSE_FILE):
@@ -75,6 +78,15 @@ def run(  # noqa: PLR0913  one for each option
     nodes: Annotated[
         int, typer.Option("--nodes", metavar="N", help="The number of nodes: 3 or 5.")
     ] = NODE_COUNTS[0],
+    kinds: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--kinds",
+            metavar="KIND,...",
+            help="Inject only these faults, each at least once. An unknown name lists them all."
+            " Default: all that are possible here.",
+        ),
+    ] = None,
     out: Annotated[
         Path,
         typer.Option(
@@ -112,12 +124,14 @@ def run(  # noqa: PLR0913  one for each option
 
     It starts its own cluster and removes it afterwards. It never touches an existing one.
 
-    A minute kills the leader, a majority and all nodes, pauses a node, and adds random faults. As
-    root it also drops packets, breaks disks and cuts their power.
+    A minute cuts the leader off, kills it, a majority and all nodes, pauses a node, and adds random
+    faults. As root it also drops packets, breaks disks and cuts their power.
 
     The exit status is 0 if every guarantee held, and 1 if not. report.html shows the timeline.
 
     Example: quorate chaos run
+
+    Example: quorate chaos run --kinds stalled-log,vanished-folder
 
     Example: quorate chaos run --compose --seconds 120
     """
@@ -136,6 +150,7 @@ def run(  # noqa: PLR0913  one for each option
         seconds=seconds,
         seed=secrets.randbelow(_SEED_LIMIT) if seed is None else seed,
         nodes=nodes,
+        kinds=_split_kinds(kinds or []),
         out=out,
         compose_file=_find_compose_file(file) if compose else None,
         image=image,
@@ -143,6 +158,14 @@ def run(  # noqa: PLR0913  one for each option
     )
     if not _run_and_report(arguments):
         raise typer.Exit(QuorateError.exit_code)
+
+
+def _split_kinds(values: list[str]) -> tuple[str, ...]:
+    """Return the names in all `--kinds` options, each once."""
+    names = ",".join(values).replace(",", " ").split()
+    if values and not names:
+        raise typer.BadParameter("--kinds needs names of faults, such as kill-leader,latency")
+    return tuple(dict.fromkeys(names))
 
 
 def _group_options(ctx: typer.Context) -> dict[str, Any]:
@@ -179,15 +202,18 @@ def _run_and_report(arguments: _Arguments) -> bool:
     """Make the run, print and write its report, and return whether it passed."""
     from quorate_cli.output.chaos_report import print_report  # noqa: PLC0415
     from quorate_operations.chaos.run.cluster import namespace  # noqa: PLC0415
-    from quorate_operations.chaos.run.command import RunOptions, run_chaos  # noqa: PLC0415
+    from quorate_operations.chaos.run.command import (  # noqa: PLC0415
+        RunOptions,
+        check_kinds,
+        run_chaos,
+    )
     from quorate_operations.chaos.run.report.document import build_document  # noqa: PLC0415
     from quorate_operations.chaos.run.report.folder import ReportFolder  # noqa: PLC0415
 
-    folder = ReportFolder(arguments.out)
-    folder.prepare()
     if arguments.compose_file is None:
         namespace.enter()  # as root, this restarts the command
 
+    folder = ReportFolder(arguments.out)
     options = RunOptions(
         seed=arguments.seed,
         seconds=arguments.seconds,
@@ -196,7 +222,11 @@ def _run_and_report(arguments: _Arguments) -> bool:
         logs=folder.logs,
         compose_file=arguments.compose_file,
         image=arguments.image,
+        kinds=arguments.kinds,
     )
+    check_kinds(options)  # before an earlier report is removed
+    folder.prepare()
+
     screen = TolerantConsole(sys.stderr if arguments.as_json else sys.stdout)
     try:
         record, verdict = run_chaos(options, screen.print_line)

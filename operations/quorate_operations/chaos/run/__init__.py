@@ -3,7 +3,8 @@
 The parts, in the order in which a run uses them:
 
 - `cluster`: a cluster that exists only for the run, as processes or as a Compose project.
-- `schedule`: the faults that one seed selects from the kinds in `faults`.
+- `selection`: the kinds in `faults` that this run uses.
+- `schedule`: the faults that one seed draws from those kinds.
 - `workload`: the simulated voters. They record every call and its answer.
 - `nemesis`: injects and undoes the scheduled faults while the workload runs.
 - `checker`: judges the record.

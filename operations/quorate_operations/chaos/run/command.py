@@ -2,7 +2,7 @@
 
 import asyncio
 import random
-from collections.abc import Callable, Coroutine, Mapping, Sequence
+from collections.abc import Callable, Coroutine
 from dataclasses import dataclass
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -13,10 +13,14 @@ from quorate_operations.chaos.run.cluster.base import node_names
 from quorate_operations.chaos.run.cluster.compose import ComposeCluster
 from quorate_operations.chaos.run.cluster.compose_project import ComposeProject
 from quorate_operations.chaos.run.cluster.processes import SNAPSHOT_ENTRIES, ProcessCluster
-from quorate_operations.chaos.run.faults.catalog import compose_kinds, process_kinds
-from quorate_operations.chaos.run.kinds import C, Kind, find_impossible
+from quorate_operations.chaos.run.kinds import C
 from quorate_operations.chaos.run.records import Run, Verdict
 from quorate_operations.chaos.run.runner import Runner, Scenario
+from quorate_operations.chaos.run.selection import (
+    Selection,
+    select_for_compose,
+    select_for_processes,
+)
 from quorate_operations.chaos.run.workload.load import Size, Workload
 from quorate_operations.processes.tasks import handle_signals
 
@@ -33,6 +37,7 @@ class RunOptions:
         logs: the folder for the nodes' logs.
         compose_file: the file of the Compose project to start, or None to start processes.
         image: an existing image for that project, or None to build one.
+        kinds: the names of the faults to inject, or none for all that are possible.
     """
 
     seed: int
@@ -42,6 +47,15 @@ class RunOptions:
     logs: Path
     compose_file: Path | None = None
     image: str | None = None
+    kinds: tuple[str, ...] = ()
+
+
+def check_kinds(options: RunOptions) -> None:
+    """Raise UsageError or LocalError if the run could not inject one of the named kinds."""
+    if options.compose_file is None:
+        select_for_processes(options.nodes, options.kinds)
+    else:
+        select_for_compose(options.nodes, options.kinds)
 
 
 def run_chaos(options: RunOptions, show: Show) -> tuple[Run, Verdict]:
@@ -102,9 +116,9 @@ async def _run_on_processes(options: RunOptions, folder: Path, show: Show) -> tu
         rng=random.Random(options.seed),  # noqa: S311  a seed must replay it
         snapshot_entries=snapshot_entries_for(options.seconds),
     )
-    kinds = process_kinds(options.nodes)
+    selection = select_for_processes(options.nodes, options.kinds)
     show(f"a chaos run on {options.nodes} temporary nodes in {folder}")
-    return await _run_on(cluster, _to_scenario(options, kinds, find_impossible(kinds)), show)
+    return await _run_on(cluster, _to_scenario(options, selection), show)
 
 
 async def _run_on_compose(
@@ -114,25 +128,17 @@ async def _run_on_compose(
     await project.configure()
     cluster = ComposeCluster(project, folder, options.logs, show)
 
-    kinds = compose_kinds(options.nodes)
-    names = {kind.name for kind in kinds}
-    left_out = {
-        kind.name: "only without --compose"
-        for kind in process_kinds(options.nodes)
-        if kind.name not in names
-    }
+    selection = select_for_compose(options.nodes, options.kinds)
     show(f"a chaos run on {options.nodes} temporary containers from {file}")
-    return await _run_on(cluster, _to_scenario(options, kinds, left_out), show)
+    return await _run_on(cluster, _to_scenario(options, selection), show)
 
 
-def _to_scenario(
-    options: RunOptions, kinds: Sequence[Kind[C]], left_out: Mapping[str, str]
-) -> Scenario[C]:
+def _to_scenario(options: RunOptions, selection: Selection[C]) -> Scenario[C]:
     return Scenario(
         seed=options.seed,
         seconds=options.seconds,
-        kinds=[kind for kind in kinds if kind.name not in left_out],
-        left_out=left_out,
+        kinds=selection.kinds,
+        left_out=selection.left_out,
         command=options.command,
     )
 

@@ -11,7 +11,7 @@ import pytest
 from chaos.hand_made import GOOD, call, fault, run
 from quorate_cli.main import main
 from quorate_operations.chaos.run import command
-from quorate_operations.chaos.run.cluster import namespace
+from quorate_operations.chaos.run.cluster import disks, namespace
 from quorate_operations.chaos.run.records import Violation
 
 
@@ -46,6 +46,9 @@ def fake_run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> FakeRun:
         ("chaos --compose --project real run", 2, "never uses yours; leave out --project"),
         ("chaos run --nodes 4", 2, "--nodes must be 3 or 5, got 4"),
         ("chaos run --seconds 0", 2, "--seconds"),
+        ("chaos run --kinds ,", 2, "--kinds needs names of faults"),
+        ("chaos run --kinds latency,kill", 2, "no fault 'kill'; choose from kill-follower"),
+        ("chaos run --kinds disconnect-leader", 2, "can be injected only with --compose"),
         ("chaos run --file f", 2, "--file and --image need --compose"),
         ("chaos run --image i", 2, "--file and --image need --compose"),
         ("chaos run --compose", 6, "there is no file docker-compose.yml"),
@@ -57,6 +60,29 @@ def test_invalid_options_are_refused(fake_run, capsys, words, status, complaint)
     assert complaint in capsys.readouterr().err
     assert fake_run.options == []
     assert list(Path.cwd().iterdir()) == []
+
+
+def test_kind_that_containers_lack_is_refused_until_compose_is_left_out(fake_run, capsys) -> None:
+    Path("docker-compose.yml").touch()
+    assert main(["chaos", "run", "--kinds=stalled-log", "--compose"]) == 2
+    assert "stalled-log can be injected only without --compose" in capsys.readouterr().err
+    assert main(["chaos", "run", "--kinds=stalled-log"]) == 0
+    assert fake_run.options[0].kinds == ("stalled-log",)
+
+
+def test_kind_that_the_machine_lacks_is_refused_and_the_last_report_stays(
+    capsys, monkeypatch
+) -> None:
+    monkeypatch.setattr(disks, "why_not", lambda: "needs root")
+    assert main(["chaos", "run"]) == 0
+    assert main(["chaos", "run", "--kinds=kill-all,full-disk"]) == 6
+    assert "cannot inject full-disk (needs root)" in capsys.readouterr().err
+    assert Path("chaos-report/report.html").exists()
+
+
+def test_kinds_may_be_given_in_several_options(fake_run) -> None:
+    assert main(["chaos", "run", "--kinds", "latency, kill-all", "--kinds", "latency"]) == 0
+    assert fake_run.options[0].kinds == ("latency", "kill-all")
 
 
 def test_passed_run_ends_with_its_verdict_and_its_page(capsys) -> None:
@@ -80,7 +106,8 @@ def test_failed_run_exits_with_1_and_prints_only_json(fake_run, capsys, words) -
 
 def test_replay_command_has_every_option_that_shapes_the_run(fake_run, tmp_path) -> None:
     (tmp_path / "my.yml").touch()
-    words = "chaos run --seed 7 --seconds 5 --nodes 5 --compose --file my.yml --image mine"
+    words = "chaos run --seed 7 --seconds 5 --nodes 5 --kinds kill-all,pause-leader --compose"
+    words += " --file my.yml --image mine"
     assert main(words.split()) == 0
     assert fake_run.options[0].command == f"quorate {words}"
 

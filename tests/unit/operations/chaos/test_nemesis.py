@@ -15,6 +15,7 @@ from quorate_operations.chaos.run.cluster.packets import Flow, PacketFilter
 from quorate_operations.chaos.run.faults.catalog import compose_kinds
 from quorate_operations.chaos.run.narrator import Narrator
 from quorate_operations.chaos.run.nemesis import Nemesis
+from quorate_operations.chaos.run.selection import select_for_compose
 from quorate_operations.chaos.run.tools import ToolError, run_tool
 from quorate_operations.chaos.run.workload.load import Size, Workload
 from quorate_proto.v1.cluster_pb2 import NodeStatus
@@ -91,6 +92,16 @@ async def test_late_run_still_makes_each_essential_fault_once() -> None:
         ("kill-majority", False),
         ("kill-all", False),
     ]
+
+
+async def test_short_and_late_run_still_makes_each_named_fault() -> None:
+    names = ["kill-follower", "leader-transfer", "pause-follower", "rolling-restart"]
+    kinds = select_for_compose(3, names).kinds
+    drawn = schedule.draw_schedule(1, 1, kinds)
+    plan = [replace(fault, pause_s=0, seconds=0, beside=None) for fault in drawn]
+    nemesis = Nemesis(FakeCluster(), kinds, Narrator(print, lambda: NOW_S, lambda: 0))
+    await nemesis.run(plan, until_s=NOW_S - 1)
+    assert sorted(fault.kind for fault in nemesis.faults) == names
 
 
 @pytest.mark.parametrize(
