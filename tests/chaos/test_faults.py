@@ -18,15 +18,17 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from chaos.faults import kinds_for
 from chaos.stage import Stage
-from quorate_client import AsyncClient
+from quorate_client import AsyncClient, Ballot
 from quorate_operations.chaos.run.active_fault import Planned
 from quorate_operations.chaos.run.cluster import clocks, disks, namespace
 from quorate_operations.chaos.run.cluster.base import NodeError
+from quorate_operations.chaos.run.faults import host
 from quorate_operations.chaos.run.faults.power import cut_power
 from quorate_operations.chaos.run.narrator import Narrator
 from quorate_operations.chaos.run.nemesis import Nemesis
 from quorate_operations.chaos.run.records import Fault
 from quorate_operations.chaos.run.waiting import eventually
+from quorate_operations.chaos.run.workload import recorder
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended, pytest.mark.asyncio(loop_scope="module")]
 
@@ -336,6 +338,73 @@ async def test_a_kill_finds_a_node_in_the_midst_of_a_snapshot(stage: Stage, rng:
     plan = planned("kill-in-snapshot", "follower 1", 0.1, seed=rng)
     (fault,) = await suffer(stage, plan)
     assert fault.target.endswith(("snapshot written", "snapshot renamed"))
+
+
+# ------------------------------------------------------------------ the host
+
+
+@pytest.mark.parametrize("target", [host.KILLED, host.STOPPED])
+async def test_the_leader_is_restarted_while_nobody_reads_the_logs(
+    stage: Stage, target: str
+) -> None:
+    leader = await stage.leader()
+    pid = stage.pid(leader)
+    (fault,) = await suffer(stage, planned("stalled-log", target, 0.1))
+    assert fault.majority
+    assert stage.pid(leader) != pid
+    assert b"\0" not in stage.log(leader).read_bytes()
+
+
+@pytest.mark.parametrize(("rng", "manner"), [(1, host.MOVED), (0, host.REPLACED)])
+async def test_a_vanished_folder_ends_its_node_which_starts_from_the_copy(
+    stage: Stage, rng: int, manner: str
+) -> None:
+    async def ended() -> None:
+        async def one_has() -> bool:
+            return not all(map(stage.running, stage.names))
+
+        await eventually(one_has, "it has ended")
+
+    plan = planned("vanished-folder-one", "follower 1", LONG_S, seed=rng)
+    (fault,) = await suffer(stage, plan, ended)
+    assert fault.target.endswith(manner)
+
+
+# ------------------------------------------------------------------ the record
+
+
+@pytest.mark.parametrize("by_stream", [False, True])
+async def test_a_slow_cast_is_recorded_with_the_node_of_each_attempt(
+    stage: Stage, monkeypatch: pytest.MonkeyPatch, *, by_stream: bool
+) -> None:
+    monkeypatch.setattr(recorder, "SLOW_S", 0)
+    history = recorder.Recorder(lambda: stage.profile.nodes)
+    leader = await stage.leader()
+    frozen = next(node for node in stage.profile.nodes if node.name != leader)
+
+    async def send() -> recorder.Answer:
+        async with AsyncClient(stage.profile) as client:
+            client._routes.clients().health.hint(frozen.client)  # noqa: SLF001
+            if by_stream:
+                await client.cast_ballots([Ballot("none", b"no token", "yes")])
+            else:
+                await client.cast_ballot("none", "yes", by=b"no token")
+        return recorder.Answer("INVALID_TOKEN")
+
+    await stage.pause(frozen.name)
+    try:
+        await history.call(recorder.Request(process="p", kind="cast"), send)
+    finally:
+        await stage.resume(frozen.name)
+
+    [cast] = history.ops
+    first, *others = cast.attempts
+    assert first.node == frozen.name
+    assert first.result != "answered"
+    assert any(attempt.result == "answered" for attempt in others)
+    for attempt in cast.attempts:
+        assert attempt.node in stage.names
+        assert cast.start_s <= attempt.start_s <= attempt.end_s <= cast.end_s
 
 
 # ------------------------------------------------------------------ the stage

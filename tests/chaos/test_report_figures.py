@@ -7,6 +7,7 @@ import pytest
 from chaos.hand_made import GOOD, call, fault, final, run
 from quorate_operations.chaos.run.records import NOT_DONE, UNKNOWN, Op
 from quorate_operations.chaos.run.report.figures import BallotSum, CallFigures, compute_figures
+from quorate_operations.chaos.run.report.pauses import times_without_majority
 from quorate_operations.chaos.run.report.periods import Latency, latency_of, measure_periods
 from quorate_operations.chaos.run.report.series import (
     MAX_BINS,
@@ -14,7 +15,6 @@ from quorate_operations.chaos.run.report.series import (
     fault_lanes,
     round_step,
     ticks,
-    times_without_majority,
 )
 from quorate_operations.chaos.run.report.tables import summary_tables
 

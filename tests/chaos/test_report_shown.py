@@ -126,6 +126,7 @@ def test_what_the_document_says() -> None:
             "longest_pause_s": 3,
             "latency": {"casts": 2, "median_s": 2, "p99_s": 2.98, "longest_s": 3},
         },
+        "slow_casts": {"count": 0, "longest": []},
         "calls": {
             "cast": {
                 "calls": 4,

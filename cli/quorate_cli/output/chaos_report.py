@@ -13,11 +13,13 @@ from quorate_operations.chaos.run.report.tables import (
     caveats,
     detail_tables,
     headline,
+    slow_cast_tables,
     summary_tables,
     violation_tables,
 )
 
 _BRIEF_VIOLATIONS = 5
+_BRIEF_SLOW_CASTS = 3
 _CROWDED_COLUMNS = 8  # a table with this many columns fits only without padding
 _ROW_STYLES = {"": "", "heading": "italic", "total": "bold", "broken": "bold red"}
 
@@ -27,9 +29,11 @@ def print_report(run: Run, verdict: Verdict, console: Console, *, brief: bool = 
     figures = compute_figures(run)
     summary = summary_tables(run, verdict, figures)
     if brief:
-        tables = summary + violation_tables(verdict, _BRIEF_VIOLATIONS)
+        tables = slow_cast_tables(figures, _BRIEF_SLOW_CASTS)
+        tables += summary + violation_tables(verdict, _BRIEF_VIOLATIONS)
     else:
-        tables = detail_tables(run, figures) + summary + violation_tables(verdict)
+        tables = detail_tables(run, figures) + slow_cast_tables(figures)
+        tables += summary + violation_tables(verdict)
 
     for table in tables:
         console.print()

@@ -21,8 +21,26 @@ NOT_DONE = "NOT_DONE"
 UNKNOWN = "UNKNOWN"
 """The outcome of a call that got no answer and may have had an effect."""
 
+SLOW_S = 5.0
+"""A call that takes longer is slow, and its attempts are recorded."""
+
 _ACKNOWLEDGEMENTS = frozenset({"COUNTED", "CREATED", "EXTENDED", "REGISTERED", "REPLACED"})
 _WITHDRAWALS = frozenset({"WITHDRAWN", "ANNULLED"})
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Attempt:
+    """One try of a call at one node. Hedged attempts overlap.
+
+    Attributes:
+        node: its name, or the endpoint if the profile does not name it.
+        result: "answered", or why the client gave it up.
+    """
+
+    node: str
+    start_s: float
+    end_s: float
+    result: str
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -39,6 +57,8 @@ class Op:
         end_us: the election's end in microseconds since 1970. `create` and `extend` request it,
             and `election` reports it.
         counts: the ballots for each choice, if results were AVAILABLE.
+        by_stream: whether a cast was sent by `cast_ballots`.
+        attempts: those of a call that took longer than `SLOW_S`, in the order of their start.
     """
 
     process: str
@@ -53,6 +73,8 @@ class Op:
     node: str = ""
     end_us: int = 0
     counts: Mapping[str, int] = field(default_factory=dict[str, int])
+    by_stream: bool = False
+    attempts: tuple[Attempt, ...] = ()
 
     @property
     def acknowledged(self) -> bool:

@@ -10,6 +10,8 @@ These keys are always present:
 - `faults`: `events` lists each fault with its times, `done` sums them up by kind, and `left_out`
   has the reason for each kind that was impossible.
 - `calm` and `whole`: the longest pause and the latency outside faults, and in the whole run.
+- `slow_casts`: the `count` of casts that waited long beside a healthy majority (see `slow_casts`),
+  and the 50 `longest`, each with its `attempts`. They do not change `passed`.
 - `calls`: the outcomes by kind of call. `rejected`: the rejections by kind and outcome.
 - `acknowledged` and `throughput_per_s`: the acknowledged changes, repetitions included.
 - `ballots`: the checker's `lost`, `doubled` and `unresolved`, and the sum
@@ -24,12 +26,14 @@ A latency is null if no cast was acknowledged. A pause is null if no change was 
 
 from dataclasses import asdict
 
-from quorate_operations.chaos.run.records import Fault, Run, Verdict
+from quorate_operations.chaos.run.records import Attempt, Fault, Run, Verdict
 from quorate_operations.chaos.run.report.figures import Figures, compute_figures
 from quorate_operations.chaos.run.report.periods import FaultFigures, Latency, Service
+from quorate_operations.chaos.run.report.slow_casts import SlowCast
 
 VERSION = 1
 MAX_LISTED_VIOLATIONS = 50
+MAX_LISTED_SLOW_CASTS = 50
 _MILLISECONDS = 3  # decimal places
 _MICROSECONDS = 6
 
@@ -56,6 +60,10 @@ def build_document(run: Run, verdict: Verdict) -> Document:
         },
         "calm": _service(figures.periods.calm),
         "whole": _service(figures.periods.whole),
+        "slow_casts": {
+            "count": len(figures.slow_casts),
+            "longest": [_slow_cast(slow) for slow in figures.slow_casts[:MAX_LISTED_SLOW_CASTS]],
+        },
         "calls": {kind: asdict(calls) for kind, calls in figures.calls.items()},
         "acknowledged": figures.acknowledged,
         "throughput_per_s": round(figures.throughput, 3),
@@ -100,6 +108,29 @@ def _violations(verdict: Verdict) -> Document:
     return {
         "count": len(verdict.violations),
         "first": [{"rule": violation.rule, "what": violation.evidence} for violation in listed],
+    }
+
+
+def _slow_cast(slow: SlowCast) -> Document:
+    cast = slow.cast
+    return {
+        "process": cast.process,
+        "request_id": cast.request_id,
+        "by_stream": cast.by_stream,
+        "start_s": round(cast.start_s, _MILLISECONDS),
+        "waited_s": round(slow.waited_s, _MILLISECONDS),
+        "outcome": cast.outcome,
+        "faults": [_fault_event(fault) for fault in slow.faults],
+        "attempts": [_attempt(attempt) for attempt in cast.attempts],
+    }
+
+
+def _attempt(attempt: Attempt) -> Document:
+    return {
+        "node": attempt.node,
+        "start_s": round(attempt.start_s, _MILLISECONDS),
+        "end_s": round(attempt.end_s, _MILLISECONDS),
+        "result": attempt.result,
     }
 
 

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 
 from quorate_operations.chaos.run.records import CHANGES, NOT_DONE, UNKNOWN, CallKind, Op, Run
 from quorate_operations.chaos.run.report.periods import Periods, measure_periods
+from quorate_operations.chaos.run.report.slow_casts import SlowCast, find_slow_casts
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,6 +71,7 @@ class Figures:
     unknown: int
     resolved: int
     periods: Periods
+    slow_casts: tuple[SlowCast, ...]
     silent: tuple[str, ...]
     digests: frozenset[str]
 
@@ -100,6 +102,7 @@ def compute_figures(run: Run) -> Figures:
         unknown=len(unknown),
         resolved=sum(_request_of(op) in settled_requests for op in unknown),
         periods=measure_periods(run),
+        slow_casts=find_slow_casts(run),
         silent=tuple(sorted(set(run.nodes) - reporting_nodes)),
         digests=frozenset(final.digest for final in run.finals),
     )

@@ -12,6 +12,7 @@ from quorate_operations.chaos.run.report.tables import (
     caveats,
     detail_tables,
     headline,
+    slow_cast_tables,
     summary_tables,
     violation_tables,
 )
@@ -97,6 +98,7 @@ def render_page(run: Run, verdict: Verdict) -> str:
         tag("p", TIMELINE_NOTE, class_="note"),
         *(_render_table(table) for table in violation_tables(verdict)),
         tag("div", *(_render_table(table) for table in tables), class_="tables"),
+        *(_render_table(table) for table in slow_cast_tables(figures)),
     )
     return to_html(tag("html", head, body, lang="en"))
 

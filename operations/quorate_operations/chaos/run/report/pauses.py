@@ -11,7 +11,7 @@ from collections.abc import Iterable, Sequence
 from itertools import pairwise
 from typing import NamedTuple
 
-from quorate_operations.chaos.run.records import CHANGES, Op
+from quorate_operations.chaos.run.records import CHANGES, Fault, Op
 
 REST_S = 1.0
 
@@ -49,6 +49,12 @@ def longest_during(pauses: Sequence[Interval], start_s: float, end_s: float) -> 
     last = bisect_right(pauses, end_s, key=lambda pause: pause.start_s)
     lengths = (pause.end_s - max(pause.start_s, start_s) for pause in pauses[first:last])
     return max(lengths, default=None)
+
+
+def times_without_majority(faults: Iterable[Fault]) -> list[Interval]:
+    """Return the times in which no majority could work, in order and without overlaps."""
+    outages = [Interval(fault.start_s, fault.end_s) for fault in faults if not fault.majority]
+    return merge_intervals(outages)
 
 
 def merge_intervals(intervals: Iterable[Interval], max_gap_s: float = 0.0) -> list[Interval]:

@@ -6,7 +6,6 @@ from math import ceil, floor, log10
 
 from quorate_operations.chaos.run.records import NOT_DONE, UNKNOWN, Fault, Run
 from quorate_operations.chaos.run.report.figures import duration_s
-from quorate_operations.chaos.run.report.pauses import Interval, merge_intervals
 
 MAX_BINS = 300
 MIN_BIN_S = 1.0
@@ -86,12 +85,6 @@ def fault_lanes(faults: Iterable[Fault], closest_s: float) -> dict[str, list[Bar
         majority_lost = [fault for fault in of_kind if not fault.majority]
         lanes[kind] = _to_bars(majority_kept, closest_s) + _to_bars(majority_lost, closest_s)
     return lanes
-
-
-def times_without_majority(faults: Iterable[Fault]) -> list[Interval]:
-    """Return the times in which no majority could work, in order and without overlaps."""
-    outages = [Interval(fault.start_s, fault.end_s) for fault in faults if not fault.majority]
-    return merge_intervals(outages)
 
 
 def round_step(span: float, parts: int) -> float:

@@ -4,13 +4,15 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Literal
 
-from quorate_operations.chaos.run.records import CHANGES, CallKind, Run, Verdict
+from quorate_operations.chaos.run.records import CHANGES, SLOW_S, CallKind, Run, Verdict
 from quorate_operations.chaos.run.report.document import MAX_LISTED_VIOLATIONS
 from quorate_operations.chaos.run.report.figures import CallFigures, Figures
 from quorate_operations.chaos.run.report.periods import FaultFigures, Service
+from quorate_operations.chaos.run.report.slow_casts import SETTLED_AFTER_S, SlowCast
 
 MAX_CELL_LENGTH = 400  # a violation may quote a whole history
 DIGEST_DIGITS = 16
+SHOWN_SLOW_CASTS = 10
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,6 +62,12 @@ def caveats(run: Run, verdict: Verdict, figures: Figures) -> list[str]:
     if verdict.undecided:
         histories = "history was" if verdict.undecided == 1 else "histories were"
         lines.append(f"{verdict.undecided:,} {histories} too large to be checked")
+    if slow_casts := figures.slow_casts:
+        casts = "cast" if len(slow_casts) == 1 else "casts"
+        lines.append(
+            f"{len(slow_casts):,} {casts} waited longer than {SLOW_S:g} s although a healthy"
+            f" majority stood; the longest took {slow_casts[0].waited_s:.1f} s"
+        )
     return lines
 
 
@@ -95,6 +103,24 @@ def violation_tables(verdict: Verdict, limit: int = MAX_LISTED_VIOLATIONS) -> li
     return [Table("Violations", ("rule", "evidence"), rows, text_columns=2, note=note)]
 
 
+def slow_cast_tables(figures: Figures, limit: int = SHOWN_SLOW_CASTS) -> list[Table]:
+    """Return one table of the `limit` longest slow casts, or no table if there are none."""
+    listed = figures.slow_casts[:limit]
+    if not listed:
+        return []
+    rows: list[Row] = []
+    for slow in listed:
+        rows += _slow_cast_rows(slow)
+    note = (
+        f"Each waited longer than {SLOW_S:g} s after the faults had left a healthy majority for"
+        f" {SETTLED_AFTER_S:g} s. That does not fail the run: a busy machine can cause it too."
+    )
+    if unlisted := len(figures.slow_casts) - len(listed):
+        note += f" history.jsonl has the attempts of {unlisted:,} more."
+    title = "Slow casts and their attempts (times in seconds)"
+    return [Table(title, ("cast, or node", "result", "began", "took"), tuple(rows), 2, note)]
+
+
 def group_by_reason(left_out: Mapping[str, str]) -> dict[str, str]:
     """Return the kinds of fault that were left out, joined by commas, for each reason."""
     kinds_by_reason: dict[str, list[str]] = {}
@@ -106,6 +132,20 @@ def group_by_reason(left_out: Mapping[str, str]) -> dict[str, str]:
 def shorten(text: str, max_length: int) -> str:
     """Cut a text to `max_length` characters, with an ellipsis at the end."""
     return text if len(text) <= max_length else text[: max_length - 1] + "…"
+
+
+def _slow_cast_rows(slow: SlowCast) -> list[Row]:
+    """Return a row for the whole cast, and one for each of its attempts."""
+    cast = slow.cast
+    call = "stream" if cast.by_stream else "call"
+    faults = ", ".join(f"{fault.kind} of {fault.target}" for fault in slow.faults)
+    result = f"{cast.outcome}, during {faults or 'no fault'}"
+    times = (f"{cast.start_s:.2f}", f"{slow.waited_s:.2f}")
+    rows = [Row((f"{call} of {cast.process}", result, *times), "total")]
+    for attempt in cast.attempts:
+        times = (f"{attempt.start_s:.2f}", f"{attempt.end_s - attempt.start_s:.2f}")
+        rows.append(Row((attempt.node, shorten(attempt.result, MAX_CELL_LENGTH), *times)))
+    return rows
 
 
 def _ballots_table(run: Run, figures: Figures) -> Table:

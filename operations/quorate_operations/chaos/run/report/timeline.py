@@ -10,6 +10,7 @@ from xml.etree.ElementTree import Element
 
 from quorate_operations.chaos.run.records import Run
 from quorate_operations.chaos.run.report.markup import tag
+from quorate_operations.chaos.run.report.pauses import times_without_majority
 from quorate_operations.chaos.run.report.series import (
     Bar,
     Bins,
@@ -17,7 +18,6 @@ from quorate_operations.chaos.run.report.series import (
     fault_lanes,
     round_step,
     ticks,
-    times_without_majority,
 )
 from quorate_operations.chaos.run.report.tables import shorten
 

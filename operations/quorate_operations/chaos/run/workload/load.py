@@ -55,7 +55,7 @@ class Workload:
     """
 
     def __init__(self, profile: Callable[[], Profile], rng: random.Random, size: Size) -> None:
-        self.recorder = Recorder()
+        self.recorder = Recorder(lambda: profile().nodes)
         self._profile = profile
         self._rng = rng
         self._size = size

@@ -6,8 +6,9 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Protocol
 
-from quorate_client import NotDone, NotFound, QuorateError, Unknown
-from quorate_operations.chaos.run.records import NOT_DONE, UNKNOWN, CallKind, Op
+from quorate_client import Node, NotDone, NotFound, QuorateError, Unknown
+from quorate_client.transport.trace import Trace, tracing
+from quorate_operations.chaos.run.records import NOT_DONE, SLOW_S, UNKNOWN, Attempt, CallKind, Op
 
 RETRY_DELAY_S = 0.2
 
@@ -24,6 +25,7 @@ class Request:
     choice: str = ""
     node: str = ""
     end_us: int = 0
+    by_stream: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,9 +42,10 @@ Send = Callable[[], Awaitable[Answer]]
 
 
 class Recorder:
-    """The history of a run, and its clock."""
+    """The history of a run, and its clock. `nodes` returns the cluster's current nodes."""
 
-    def __init__(self) -> None:
+    def __init__(self, nodes: Callable[[], Sequence[Node]] = tuple) -> None:
+        self._nodes = nodes
         self.ops: list[Op] = []
         self.unexpected: list[str] = []
         """One line for each answer that no call should ever get."""
@@ -58,8 +61,10 @@ class Recorder:
         """Make a call, record it, and return its outcome."""
         start_s = self.now()
         answer = Answer(UNKNOWN)  # stays if the call is cancelled: it may have been carried out
+        trace = Trace()
         try:
-            answer = await send()
+            with tracing(trace):
+                answer = await send()
         except NotFound:
             answer = Answer("NOT_FOUND")
         except NotDone:
@@ -71,7 +76,7 @@ class Recorder:
             self.unexpected.append(f"{call}: {error}")
             answer = Answer(NOT_DONE)
         finally:
-            self._record(request, answer, start_s)
+            self._record(request, answer, start_s, trace)
         return answer.outcome
 
     async def call_until_known(self, request: Request, send: Send) -> str:
@@ -82,12 +87,14 @@ class Recorder:
                 return outcome
             await asyncio.sleep(RETRY_DELAY_S)
 
-    def _record(self, request: Request, answer: Answer, start_s: float) -> None:
+    def _record(self, request: Request, answer: Answer, start_s: float, trace: Trace) -> None:
+        end_s = self.now()
+        is_slow = end_s - start_s > SLOW_S
         op = Op(
             process=request.process,
             kind=request.kind,
             start_s=start_s,
-            end_s=self.now(),
+            end_s=end_s,
             outcome=answer.outcome,
             election=request.election,
             voter=request.voter,
@@ -96,8 +103,25 @@ class Recorder:
             node=request.node,
             end_us=request.end_us if answer.end_us is None else answer.end_us,
             counts=answer.counts,
+            by_stream=request.by_stream,
+            attempts=self._attempts_in(trace) if is_slow else (),
         )
         self.ops.append(op)
+
+    def _attempts_in(self, trace: Trace) -> tuple[Attempt, ...]:
+        names: dict[str | None, str] = {}
+        for node in self._nodes():
+            names[node.client] = node.name
+            names[node.officer] = node.name
+        return tuple(
+            Attempt(
+                node=names.get(attempt.endpoint, attempt.endpoint),
+                start_s=attempt.started_at - self.began_s,
+                end_s=(attempt.ended_at or time.monotonic()) - self.began_s,
+                result=attempt.result,
+            )
+            for attempt in trace.attempts
+        )
 
 
 class ProtoEnum(Protocol):

@@ -7,6 +7,7 @@ Rule 2: a ballot whose outcome is unknown is sent again until the outcome is kno
 import asyncio
 import random
 from dataclasses import dataclass
+from functools import partial
 
 from quorate_client import AsyncClient, new_request_id
 from quorate_client import Ballot as BatchedBallot
@@ -28,7 +29,7 @@ SAME_BALLOT_TWICE = 0.1  # by two clients at the same moment
 TWO_BALLOTS = 0.1  # of one voter, by two clients at the same moment
 REPEATED_LATER = 0.1
 CHECKED = 0.2  # the voter asks whether the ballot was counted
-BATCHED = 0.3  # sent by the call for many ballots
+BY_STREAM = 0.3  # sent by the call for many ballots
 PERHAPS_LATE = 0.05  # in any recent election, which may have closed
 
 _RECENT_ELECTIONS = 20
@@ -99,8 +100,10 @@ class Voting:
             voter=ballot.voter.name,
             request_id=ballot.request_id,
             choice=ballot.choice,
+            by_stream=self._rng.random() < BY_STREAM,
         )
-        outcome = await self._recorder.call(request, lambda: self._send(client, ballot, token))
+        send = partial(self._send, client, ballot, token, by_stream=request.by_stream)
+        outcome = await self._recorder.call(request, send)
 
         if outcome == UNKNOWN:
             self.unresolved.append(ballot)
@@ -151,10 +154,12 @@ class Voting:
             self.cast(f"{caster.process}'s second client", caster.second_client, second),
         )
 
-    async def _send(self, client: AsyncClient, ballot: Ballot, token: bytes) -> Answer:
+    async def _send(
+        self, client: AsyncClient, ballot: Ballot, token: bytes, *, by_stream: bool
+    ) -> Answer:
         repeated = ballot.request_id in self._sent_ids
         self._sent_ids.add(ballot.request_id)
-        if self._rng.random() < BATCHED:
+        if by_stream:
             batched = BatchedBallot(
                 ballot.election, token, ballot.choice, request_id=ballot.request_id
             )
