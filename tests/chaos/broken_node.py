@@ -10,8 +10,10 @@ import os
 import socket
 import sys
 from collections.abc import Callable, Sequence
+from contextlib import nullcontext
 from dataclasses import replace
 from typing import TypeVar
+from unittest import mock
 
 from quorate_common.address import split_address
 from quorate_common.resolver import ResolvedAddress
@@ -150,6 +152,17 @@ def shared_resolver() -> None:
     Dialer._resolve = resolve  # noqa: SLF001
 
 
+def unchecked_files() -> None:
+    """Go on writing to open files, whether or not a path still names them."""
+    for check in ("PinnedDisk.check", "PinnedDisk.check_names", "_PinnedFile.check"):
+        mock.patch(f"quorate_replication.storage.pinned_disk.{check}", lambda _: None).start()
+
+
+def blocking_log() -> None:
+    """Let every thread write its own log lines, and wait until somebody reads them."""
+    mock.patch("quorate_node.__main__.queue_output", nullcontext).start()
+
+
 BROKEN: dict[str, Callable[[], None]] = {
     "acknowledge-before-commit": acknowledge_before_commit,
     "no-dedup": no_dedup,
@@ -159,6 +172,8 @@ BROKEN: dict[str, Callable[[], None]] = {
     "everybody-entitled": everybody_entitled,
     "no-fencing": no_fencing,
     "shared-resolver": shared_resolver,
+    "unchecked-files": unchecked_files,
+    "blocking-log": blocking_log,
 }
 
 

@@ -80,6 +80,15 @@ def test_every_promise_is_kept_while_the_cluster_itself_is_changed(tmp_path: Pat
     assert {fault["kind"] for fault in report["faults"]["done"]} >= {"upgrade", "backup-restore"}
 
 
+@pytest.mark.extended
+@pytest.mark.timeout(400)
+@pytest.mark.parametrize("kind", ["stalled-log", "vanished-folder", "vanished-folder-one"])
+def test_every_promise_is_kept_when_the_host_fails(tmp_path: Path, kind: str) -> None:
+    status, said = chaos(tmp_path, "--seconds=6", "--seed=1", f"--kinds={kind}", "--light")
+    assert status == ALL_IS_WELL, said
+    assert [fault["kind"] for fault in report_of(tmp_path)["faults"]["done"]] == [kind]
+
+
 def lasting(folder: Path, fault: str, seed: int, kinds: str, *flags: str) -> tuple[int, str]:
     """Make a short run with a fault that stays, or skip the test if this machine can't."""
     status, said = chaos(folder, f"--lasting={fault}", f"--seed={seed}", f"--kinds={kinds}", *flags)
@@ -176,6 +185,8 @@ def test_a_broken_promise_makes_the_checker_red(
         ("no-sync", "power-cut-all", "lost-ballot|lost-commit"),
         ("everybody-entitled", "none", "is counted twice"),
         ("no-fencing", "none", "two-holders"),
+        ("unchecked-files", "vanished-folder", "lost-ballot"),
+        ("blocking-log", "stalled-log", "did-not-recover"),
     ],
 )
 def test_a_further_broken_promise_is_found(
