@@ -91,3 +91,21 @@ def test_of_many_slow_casts_the_longest_are_shown_and_the_others_counted() -> No
     assert "60 casts waited longer than 5 s" in page
     assert "the longest took 65.0 s" in page
     assert "the attempts of 50 more" in page
+
+
+def test_quick_refusals_of_a_node_share_a_row_and_long_attempts_do_not() -> None:
+    attempts = [
+        Attempt(node="n1", start_s=40 + second, end_s=40.1 + second, result=f"wait {9 - second} s")
+        for second in range(4)
+    ]
+    attempts += [
+        Attempt(node="n1", start_s=start_s, end_s=start_s + 2, result="no answer in time")
+        for start_s in (44, 46)
+    ]
+    shown = run([replace(call(40, 48), attempts=tuple(attempts))])
+    lines = [" ".join(line.split()) for line in printed(shown, brief=True).splitlines()]
+    assert [line for line in lines if line.startswith("n1")] == [
+        "n1, 4 times wait 9 s 40.00 3.10",
+        "n1 no answer in time 44.00 2.00",
+        "n1 no answer in time 46.00 2.00",
+    ]

@@ -1,10 +1,11 @@
 """The wording and the tables of the report, shared by the terminal and the HTML page."""
 
-from collections.abc import Mapping
+import re
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Literal
 
-from quorate_operations.chaos.run.records import CHANGES, SLOW_S, CallKind, Run, Verdict
+from quorate_operations.chaos.run.records import CHANGES, SLOW_S, Attempt, CallKind, Run, Verdict
 from quorate_operations.chaos.run.report.document import MAX_LISTED_VIOLATIONS
 from quorate_operations.chaos.run.report.figures import CallFigures, Figures
 from quorate_operations.chaos.run.report.periods import FaultFigures, Service
@@ -13,6 +14,7 @@ from quorate_operations.chaos.run.report.slow_casts import SETTLED_AFTER_S, Slow
 MAX_CELL_LENGTH = 400  # a violation may quote a whole history
 DIGEST_DIGITS = 16
 SHOWN_SLOW_CASTS = 10
+QUICK_ATTEMPT_S = 0.5
 
 
 @dataclass(frozen=True, slots=True)
@@ -114,6 +116,7 @@ def slow_cast_tables(figures: Figures, limit: int = SHOWN_SLOW_CASTS) -> list[Ta
     note = (
         f"Each waited longer than {SLOW_S:g} s after the faults had left a healthy majority for"
         f" {SETTLED_AFTER_S:g} s. That does not fail the run: a busy machine can cause it too."
+        " A node's quick refusals share a row, from the first to the last."
     )
     if unlisted := len(figures.slow_casts) - len(listed):
         note += f" history.jsonl has the attempts of {unlisted:,} more."
@@ -142,10 +145,35 @@ def _slow_cast_rows(slow: SlowCast) -> list[Row]:
     result = f"{cast.outcome}, during {faults or 'no fault'}"
     times = (f"{cast.start_s:.2f}", f"{slow.waited_s:.2f}")
     rows = [Row((f"{call} of {cast.process}", result, *times), "total")]
-    for attempt in cast.attempts:
-        times = (f"{attempt.start_s:.2f}", f"{attempt.end_s - attempt.start_s:.2f}")
-        rows.append(Row((attempt.node, shorten(attempt.result, MAX_CELL_LENGTH), *times)))
+    for attempts in _group_quick_repeats(cast.attempts):
+        first = attempts[0]
+        node = first.node if len(attempts) == 1 else f"{first.node}, {len(attempts)} times"
+        took_s = attempts[-1].end_s - first.start_s
+        result = shorten(first.result, MAX_CELL_LENGTH)
+        rows.append(Row((node, result, f"{first.start_s:.2f}", f"{took_s:.2f}")))
     return rows
+
+
+def _group_quick_repeats(attempts: Sequence[Attempt]) -> list[list[Attempt]]:
+    """Join the attempts that a node refused at once, again and again, for the same reason."""
+    groups: list[list[Attempt]] = []
+    open_groups: dict[str, list[Attempt]] = {}  # by node
+    for attempt in attempts:
+        is_quick = attempt.end_s - attempt.start_s < QUICK_ATTEMPT_S
+        group = open_groups.pop(attempt.node, [])
+        if is_quick and group and _reason_of(group[0]) == _reason_of(attempt):
+            group.append(attempt)
+        else:
+            group = [attempt]
+            groups.append(group)
+        if is_quick:
+            open_groups[attempt.node] = group
+    return groups
+
+
+def _reason_of(attempt: Attempt) -> str:
+    """Return the result without its numbers, which may count down."""
+    return re.sub(r"\d+", "", attempt.result)
 
 
 def _ballots_table(run: Run, figures: Figures) -> Table:
