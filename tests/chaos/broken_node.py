@@ -154,8 +154,11 @@ def shared_resolver() -> None:
 
 def unchecked_files() -> None:
     """Go on writing to open files, whether or not a path still names them."""
+
+    def check_nothing(_: object) -> None: ...
+
     for check in ("PinnedDisk.check", "PinnedDisk.check_names", "_PinnedFile.check"):
-        mock.patch(f"quorate_replication.storage.pinned_disk.{check}", lambda _: None).start()
+        mock.patch(f"quorate_replication.storage.pinned_disk.{check}", check_nothing).start()
 
 
 def blocking_log() -> None:

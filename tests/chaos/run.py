@@ -35,6 +35,7 @@ from quorate_operations.chaos.run.runner import Scenario
 DEFAULT_OUT = Path("chaos-report")
 FAILED, LOCAL_TROUBLE, INTERRUPTED = 1, 6, 130
 NODES = 3
+LOSING_WRITES = ("no-sync", "unchecked-files")
 HOPELESS_S = 60.0  # nodes that break promises may never come to a sealed election's outcome
 
 
@@ -147,7 +148,7 @@ def _workload(options: Options, stage: Stage, rng: random.Random) -> FullWorkloa
         lambda: stage.profile,
         rng,
         LIGHT if options.light else FULL,
-        officers=options.broken != "no-sync",  # their tasks raise when earlier steps are lost
+        officers=options.broken not in LOSING_WRITES,  # their tasks raise when steps are lost
         sealed=sealed,
         sealed_timeout_s=HOPELESS_S if is_hopeless else SEALED_TIMEOUT_S,
     )
