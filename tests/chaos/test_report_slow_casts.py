@@ -39,6 +39,7 @@ def printed(shown: Run, *, brief: bool) -> str:
         pytest.param(call(19, 31), [OUTAGE], False, id="during an outage"),
         pytest.param(call(31, 39), [OUTAGE], False, id="the majority is new"),
         pytest.param(call(35, 40.5), [OUTAGE], True, id="the majority has settled"),
+        pytest.param(call(25, 41), [replace(OUTAGE, ready_s=38)], False, id="nodes start slowly"),
         pytest.param(call(25, 41), [OUTAGE], True, id="long after its outage"),
         pytest.param(call(14, 31), [OUTAGE], True, id="long before its outage"),
         pytest.param(call(16, 39), [OUTAGE], False, id="briefly before and after"),

@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Generic
 
 from quorate_client import QuorateError
@@ -58,6 +58,7 @@ class Nemesis(Generic[C]):
             await asyncio.sleep(planned.pause_s)
             await self._inject_with_partner(planned)
             await self._cluster.wait_ready()
+            self._record_readiness()
             await self._report_recovery()
 
     def _is_too_late(self, planned: Planned, until_s: float) -> bool:
@@ -101,6 +102,11 @@ class Nemesis(Generic[C]):
             fault.release()
             ended.append(_EndedFault(kind.name, fault.target, fault.harms, start_s, narrator.now()))
         narrator.report_detail(f"{kind.name} is undone")
+
+    def _record_readiness(self) -> None:
+        for index, fault in enumerate(self.faults):
+            if fault.ready_s is None:
+                self.faults[index] = replace(fault, ready_s=self._narrator.now())
 
     async def _report_recovery(self) -> None:
         leader = await self._cluster.find_leader() or "nobody"

@@ -97,6 +97,7 @@ class Fault:
         kind: its name. The checker allows for a wrong clock if the name contains `clock`.
         target: the nodes or links that it hit, in words.
         majority: whether a majority of nodes could work throughout, so the service had to go on.
+        ready_s: when all healthy nodes were ready again afterwards, or None if that was not seen.
     """
 
     kind: str
@@ -104,6 +105,7 @@ class Fault:
     start_s: float
     end_s: float
     majority: bool
+    ready_s: float | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -92,6 +92,7 @@ async def test_late_run_still_makes_each_essential_fault_once() -> None:
         ("kill-majority", False),
         ("kill-all", False),
     ]
+    assert {fault.ready_s for fault in nemesis.faults} == {NOW_S}
 
 
 async def test_short_and_late_run_still_makes_each_named_fault() -> None:

@@ -1,14 +1,14 @@
 """Finding the casts that waited long although a healthy majority stood.
 
-A majority stands whenever the faults leave one that can work. It is settled once it has stood for
-`SETTLED_AFTER_S`. A cast is slow if it waited longer than `SLOW_S` within one such settled time,
-whatever its outcome.
+A majority stands until a fault leaves none that can work, and again once the nodes are ready after
+that fault. It is settled when it has stood for `SETTLED_AFTER_S`. A cast is slow if it waited
+longer than `SLOW_S` within one such settled time, whatever its outcome.
 
 A slow cast breaks no guarantee, since a busy machine can cause it too.
 """
 
 import math
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from quorate_operations.chaos.run.records import SLOW_S, Fault, Op, Run
 from quorate_operations.chaos.run.report.pauses import Interval, times_without_majority
@@ -45,7 +45,8 @@ def find_slow_casts(run: Run) -> tuple[SlowCast, ...]:
 def _find_settled_times(run: Run) -> list[Interval]:
     settled_times: list[Interval] = []
     stands_since_s = 0.0  # a run begins when all nodes are ready
-    for outage in times_without_majority(run.faults):
+    until_ready = [replace(fault, end_s=fault.ready_s or fault.end_s) for fault in run.faults]
+    for outage in times_without_majority(until_ready):
         settled_times.append(Interval(stands_since_s + SETTLED_AFTER_S, outage.start_s))
         stands_since_s = outage.end_s
     settled_times.append(Interval(stands_since_s + SETTLED_AFTER_S, math.inf))

@@ -114,7 +114,7 @@ def slow_cast_tables(figures: Figures, limit: int = SHOWN_SLOW_CASTS) -> list[Ta
     for slow in listed:
         rows += _slow_cast_rows(slow)
     note = (
-        f"Each waited longer than {SLOW_S:g} s after the faults had left a healthy majority for"
+        f"Each waited longer than {SLOW_S:g} s after a healthy majority had stood for"
         f" {SETTLED_AFTER_S:g} s. That does not fail the run: a busy machine can cause it too."
         " A node's quick refusals share a row, from the first to the last."
     )
@@ -141,7 +141,7 @@ def _slow_cast_rows(slow: SlowCast) -> list[Row]:
     """Return a row for the whole cast, and one for each of its attempts."""
     cast = slow.cast
     call = "stream" if cast.by_stream else "call"
-    faults = ", ".join(f"{fault.kind} of {fault.target}" for fault in slow.faults)
+    faults = " and ".join(f"{fault.kind} of {fault.target}" for fault in slow.faults)
     result = f"{cast.outcome}, during {faults or 'no fault'}"
     times = (f"{cast.start_s:.2f}", f"{slow.waited_s:.2f}")
     rows = [Row((f"{call} of {cast.process}", result, *times), "total")]
