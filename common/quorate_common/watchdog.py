@@ -23,8 +23,8 @@ from quorate_common.output_queue import exit_at_once
 log = logging.getLogger(__name__)
 
 EXIT_STUCK = 76
-TICK_S = 1.0
-STUCK_TICKS = 60
+TICK_S = 5.0
+STUCK_TICKS = 12
 
 CallSoon = Callable[[Callable[[], None]], object]
 """Has the watched thread call a function. It is called in the watchdog's thread."""

@@ -229,7 +229,7 @@ HANGING_HOST = """
 import os, threading, time
 from quorate_common import watchdog
 
-watchdog.TICK_S = 0.05
+watchdog.TICK_S = 0.25
 real_call = os.{call}
 
 def call(*arguments, **options):

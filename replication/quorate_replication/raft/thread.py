@@ -15,9 +15,9 @@ import sys
 import threading
 import time
 import traceback
-from collections.abc import Callable, Coroutine, Generator
+from collections.abc import Callable, Coroutine
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import AbstractContextManager, ExitStack, contextmanager
+from contextlib import AbstractContextManager, ExitStack
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -182,15 +182,12 @@ class RaftEngine(Generic[S]):
         modules = {caller.f_globals.get("__name__") for caller, _ in traceback.walk_stack(frame)}
         return OsDisk.__module__ in modules or PinnedDisk.__module__ in modules
 
-    @contextmanager
-    def _time_sync(self) -> Generator[None]:
+    def _time_sync(self, sync: Callable[[int], None], descriptor: int) -> None:
         """Time log syncs. Snapshot syncs run in another thread and are skipped."""
-        if threading.current_thread() is not self._thread:
-            yield
-            return
         began_at = time.perf_counter()
-        yield
-        self._metrics.synced(self._pauses.without_pauses(time.perf_counter() - began_at))
+        sync(descriptor)
+        if threading.current_thread() is self._thread:
+            self._metrics.synced(self._pauses.without_pauses(time.perf_counter() - began_at))
 
     # ------------------------------------------------------------------ the thread
 

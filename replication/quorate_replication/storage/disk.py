@@ -14,9 +14,10 @@ simulator's disk loses and tears unsynced writes.
 cut, if the device reports syncs truthfully.
 """
 
+import operator
 import os
 from collections.abc import Callable, Generator
-from contextlib import AbstractContextManager, closing, contextmanager, nullcontext
+from contextlib import closing, contextmanager
 from pathlib import Path
 from typing import Protocol
 
@@ -140,8 +141,8 @@ def replace_file(disk: Disk, name: str, content: bytes, partial: str = "") -> No
     disk.sync_folder()
 
 
-Timing = Callable[[], AbstractContextManager[None]]
-"""Returns a context manager that measures one sync."""
+Timing = Callable[[Callable[[int], None], int], None]
+"""Calls a sync function with a descriptor, and measures it."""
 _REWRITE_BYTES = 1 << 20
 
 
@@ -173,8 +174,7 @@ class OsAppendFile:
         self._size += len(data)
 
     def sync(self) -> None:
-        with self._timing():
-            os.fdatasync(self._descriptor)  # it syncs the size, too
+        self._timing(os.fdatasync, self._descriptor)  # it syncs the size, too
 
     def close(self) -> None:
         if self._descriptor >= 0:
@@ -226,7 +226,7 @@ class OsDisk:
         self,
         folder: Path,
         descriptors: DescriptorReserve | None = None,
-        timing: Timing = nullcontext,
+        timing: Timing = operator.call,
     ) -> None:
         self._folder = folder
         self._timing = timing

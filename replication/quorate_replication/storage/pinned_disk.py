@@ -11,8 +11,8 @@ misses a change within the clock tick of our own, and a mount over another file.
 calls `check` on a timer.
 """
 
+import operator
 from collections.abc import Callable
-from contextlib import nullcontext
 from pathlib import Path
 from threading import Lock
 
@@ -50,7 +50,7 @@ class PinnedDisk(OsDisk):
         folder: Path,
         is_needed: Callable[[str], bool],
         descriptors: DescriptorReserve | None = None,
-        timing: Timing = nullcontext,
+        timing: Timing = operator.call,
     ) -> None:
         super().__init__(folder, descriptors, timing)
         self._is_needed = is_needed

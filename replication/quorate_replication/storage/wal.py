@@ -131,10 +131,13 @@ class SegmentWriter:
         buffer = self._buffer
         self._buffer = bytearray()
         if self._file is not None:
-            with self.guarded("write to", self._name):
+            action = "write to"
+            try:  # cheaper than `guarded`, and every ballot comes here
                 self._file.append(buffer)
-            with self.guarded("sync", self._name):
+                action = "sync"
                 self._file.sync()
+            except OSError as error:
+                raise self._fail(action, self._name, error) from error
         self._synced_sequence = self._next_sequence - 1
 
     def next_name(self) -> str:
@@ -153,9 +156,12 @@ class SegmentWriter:
         try:
             yield
         except OSError as error:
-            failure = disk_failure(action, f"{self._disk.path}/{name}", error)
-            self._failure = str(failure)
-            raise failure from error
+            raise self._fail(action, name, error) from error
+
+    def _fail(self, action: str, name: str, error: OSError) -> FailStop:
+        failure = disk_failure(action, f"{self._disk.path}/{name}", error)
+        self._failure = str(failure)
+        return failure
 
 
 SEGMENT_BYTES = 16 << 20

@@ -21,7 +21,7 @@ def exited(monkeypatch):
         event.set()
 
     monkeypatch.setattr(output_queue.os, "_exit", exit_process)
-    monkeypatch.setattr(watchdog_module, "TICK_S", 0.0001)
+    monkeypatch.setattr(watchdog_module, "TICK_S", 0.001)
     return event
 
 
