@@ -19,12 +19,12 @@ from typing import NoReturn
 
 from quorate_common.files.reading import read_bytes
 from quorate_common.files.writing import atomic_write
-from quorate_common.system import quote_word
 from quorate_node.errors import SetupError, setup_errors
 from quorate_node.timers import next_tick
 from quorate_replication.errors import DataDisplaced, FailStop, as_fail_stop
 from quorate_replication.runtime import fail_stop
 from quorate_replication.storage.data_dir import BOOTSTRAP_MARKER
+from quorate_replication.storage.disk import MEMBER
 
 CHECK_INTERVAL_S = 1.0
 NOTE_DELAY_S = 1.0
@@ -45,14 +45,15 @@ class DataFolder:
             name = os.fsdecode(read_bytes(self._note, regular_only=True))
         except OSError:
             return
-        is_new_disk = replace or os.path.lexists(self.path / BOOTSTRAP_MARKER)
+        is_declared_new = replace or os.path.lexists(self.path / BOOTSTRAP_MARKER)
+        is_new_disk = is_declared_new and not os.path.lexists(self.path / MEMBER)
         missing = self.path / name
         if not is_new_disk and not os.path.lexists(missing):
             raise SetupError(
                 f"{missing} is missing: it was moved or deleted while this node ran. Put it back,"
-                " or set data_dir to the folder's new place. If it is lost for good, move the rest"
-                " of the folder away and start the node with --replace. To start with what is"
-                f" left, and risk ballots: rm {quote_word(str(self._note))}"
+                " or set data_dir to the folder's new place. To start without it, and risk ballots,"
+                f" delete {self._note}. If it is lost for good and the other nodes work, rather"
+                " move the rest of the folder away and start the node with --replace"
             )
         self.remove_note()
 

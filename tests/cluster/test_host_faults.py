@@ -119,9 +119,11 @@ def test_a_node_starts_with_what_is_left_once_its_note_is_removed_as_advised(tmp
         ballot = new_ballot(cluster)
         delete(cluster.data("n1") / "records")
         cluster.wait_exit("n1")
-        cluster.start("n1")
-        cluster.wait_exit("n1")
-        subprocess.run(last_line(cluster, "n1").rpartition(": ")[2].split(), check=True)
+        cluster.start("n1", "--replace")  # this is no new disk
+        assert cluster.wait_exit("n1") == EXIT_UNFIT
+        note = cluster.data("n1").with_suffix(".missing")
+        assert f"delete {note}." in last_line(cluster, "n1")
+        note.unlink()
         cluster.start("n1")
         assert_counted(ballot)
 
