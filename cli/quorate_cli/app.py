@@ -30,6 +30,7 @@ from quorate_cli.command_table import (
 from quorate_cli.options.conversion import convert_without_pydantic
 from quorate_cli.options.root import add_common_options
 from quorate_common.startup import importing
+from quorate_common.system import LINUX
 
 _HELP_OPTIONS = ["--help", "-h"]
 _SEARCHED_GROUPS = ("election", "chaos")
@@ -202,11 +203,12 @@ def _build_lazy_group(group_name: str, table: GroupTable) -> TyperGroup:
 
 def _build_command(path: str, declaration: typer.Typer | Callable[..., None]) -> Command:
     """Build the command with a path such as "status" or "election result"."""
-    from quorate_cli.linux_only import disable_unless_linux  # noqa: PLC0415 - slow to load
-
     command = _build_parser(declaration)
     command.name = path.rpartition(" ")[2]
-    disable_unless_linux(path, command)
+    if not LINUX:
+        from quorate_cli.linux_only import disable_unless_linux  # noqa: PLC0415 - slow to load
+
+        disable_unless_linux(path, command)
     _prepare(command)
     return command
 

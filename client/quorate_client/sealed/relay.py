@@ -7,7 +7,6 @@ from quorate_client.api.base import ClientBase
 from quorate_client.profile import OFFICER_ROLES
 from quorate_proto.v1 import relay_pb2 as pb
 from quorate_proto.v1.relay_pb2_grpc import RelayServiceStub
-from quorate_record.trustees.relay_link import MAX_FILE_BYTES, link_hash
 
 
 class RelayApi(ClientBase):
@@ -28,9 +27,11 @@ class RelayApi(ClientBase):
         `tokens` are the secrets of the trustees' links, in the draft's order. Only their hashes are
         sent. `closed` ends the exchange, and deletes the trustees' files.
         """
+        from quorate_record.trustees import relay_link  # noqa: PLC0415 - few programs need it
+
         request = pb.PutRelayRequest(
             election_id=election_id,
-            links=[link_hash(validation.text(token, "tokens")) for token in tokens],
+            links=[relay_link.link_hash(validation.text(token, "tokens")) for token in tokens],
             draft=draft,
             definition=definition,
             accepts=accepts,
@@ -57,8 +58,10 @@ class RelayApi(ClientBase):
 
         Returns false if the trustee has sent other keys before, or the relay is closed.
         """
-        if not 0 < len(content) <= MAX_FILE_BYTES:
-            raise ValueError(f"content must have 1 to {MAX_FILE_BYTES} bytes")
+        from quorate_record.trustees import relay_link  # noqa: PLC0415 - few programs need it
+
+        if not 0 < len(content) <= relay_link.MAX_FILE_BYTES:
+            raise ValueError(f"content must have 1 to {relay_link.MAX_FILE_BYTES} bytes")
         response = await self._new_call().run(
             self._routes.most_privileged(OFFICER_ROLES),
             lambda channel: RelayServiceStub(channel).PutRelayFile,
