@@ -15,7 +15,7 @@ from pathlib import Path
 from quorate_operations.chaos.run.cluster import clocks
 from quorate_operations.chaos.run.cluster.base import NodeError
 from quorate_operations.chaos.run.cluster.log_pipe import LogPipe
-from quorate_operations.chaos.run.waiting import finish
+from quorate_operations.chaos.run.waiting import eventually, finish
 from quorate_operations.processes.spawn import last_line
 
 GRACE_S = 15.0
@@ -64,6 +64,18 @@ class NodeProcess:
         if self.running:
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(self.pid, number)
+
+    async def wait_paused(self) -> None:
+        """Wait until SIGSTOP has taken effect. A thread first completes its call to the disk."""
+
+        async def is_paused_or_gone() -> bool:
+            options = os.WSTOPPED | os.WEXITED | os.WNOHANG | os.WNOWAIT
+            try:
+                return os.waitid(os.P_PID, self.pid, options) is not None
+            except ChildProcessError:
+                return True
+
+        await eventually(is_paused_or_gone, f"{self.name} is paused")
 
     async def wait(self) -> int:
         """Wait for its end, and return the exit status, which is negative for a signal."""

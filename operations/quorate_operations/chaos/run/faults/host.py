@@ -75,6 +75,7 @@ async def _swap_folders(cluster: ProcessCluster, names: Sequence[str], manner: s
         disk = cluster.disks[name]
         await cluster.pause(name)
         try:
+            await cluster.processes[name].wait_paused()
             await asyncio.to_thread(disk.move_data_away)
             if manner == REPLACED:
                 await disk.put_data_back()
