@@ -193,6 +193,7 @@ def test_a_command_that_needs_linux_says_so_in_one_line_and_does_nothing(pc):
         "backups": "run",
         "deploy": "order",
         "server": "renew",
+        "upgrade": "hold",
     }
     for command in [*INSTEAD, "backup --check"]:
         line = f"{command} {inner.get(command, '')}".replace("--check", "--check FILE")

@@ -71,9 +71,10 @@ class NodeProcess:
         async def is_paused_or_gone() -> bool:
             options = os.WSTOPPED | os.WEXITED | os.WNOHANG | os.WNOWAIT
             try:
-                return os.waitid(os.P_PID, self.pid, options) is not None
+                change = os.waitid(os.P_PID, self.pid, options)  # noqa: ASYNC222 - WNOHANG
             except ChildProcessError:
                 return True
+            return change is not None
 
         await eventually(is_paused_or_gone, f"{self.name} is paused")
 
