@@ -1,4 +1,4 @@
-"""Standard output and error for servers, which must not wait for whoever reads them.
+"""Standard output and error for servers, which must not wait for their reader.
 
 A write to a pipe, a socket or a terminal blocks when the reader stalls, or after Ctrl-S. Within
 `queue_output`, text goes into a bounded queue, and a thread for each stream writes it.

@@ -1,6 +1,6 @@
 """Notices that a folder in use, or a file in it, was moved, deleted, replaced or mounted over.
 
-A desk or a command opens its files anew for each step. Without a memory of them, it would take an
+A desk or a command reopens its files for each step. Without a record of them, it would take an
 empty folder for a first start, or go on in a copy that lacks its last changes.
 
 Rule 1. A folder or file is pinned when it is first seen. Until then it may be made.
@@ -77,7 +77,7 @@ class FolderPins:
 
     def pin(self, name: str = "") -> None:
         """Pin an entry, unless it is pinned or missing (rule 1)."""
-        with self.lock, suppress(OSError, ValueError):  # whoever uses it reports that
+        with self.lock, suppress(OSError, ValueError):  # the caller's own access reports that
             if name not in self._pins:
                 pin = self._descriptors.enter_context(Pin(self.folder / name))
                 self._pins[name] = (pin, pin.check())
@@ -101,7 +101,7 @@ class FolderPins:
             if name:
                 raise FolderDisplacedError.of_entry(error) from None
             raise FolderDisplacedError.of_folder(error) from None
-        except OSError:  # such as a missing permission, which whoever uses it reports
+        except OSError:  # such as a missing permission, which the caller's access reports
             return
 
     def check_exists(self, name: str) -> None:

@@ -35,7 +35,7 @@ class LogPipe:
         if self._read_end is None:
             return
         asyncio.get_running_loop().remove_reader(self._read_end)
-        # Opened anew, because a duplicate of the node's descriptor would share O_NONBLOCK with it.
+        # Reopened, because a duplicate of the node's descriptor would share O_NONBLOCK with it.
         write_end = os.open(f"/proc/self/fd/{self._read_end}", os.O_WRONLY | os.O_NONBLOCK)
         try:
             for step_bytes in _FILL_STEPS_BYTES:
