@@ -1,0 +1,38 @@
+"""Prints the table of readings of a member list or a ballot sheet."""
+
+from collections.abc import Sequence
+
+from quorate_cli.output.console import format_table
+from quorate_counting.formats.model import excerpt
+from quorate_counting.formats.readings import MAX_IGNORED_VALUES, ReadAs, Reading, by_column
+
+_HEADER = ("column", "value", "read as", "count")
+_SHOWN_VALUES = MAX_IGNORED_VALUES + 1
+"""For each column. An ignored column fits whole, with its empty cells."""
+
+
+def readings_table(readings: Sequence[Reading]) -> list[str]:
+    """Return the table's lines. A column with many values shows the first, which are the rarest."""
+    rows: list[tuple[str, str, str, str]] = []
+    for column, column_readings in by_column(readings).items():
+        heading = column
+        for reading in column_readings[:_SHOWN_VALUES]:
+            value = excerpt(reading.value) if reading.value else "(empty)"
+            rows.append((heading, value, _describe(reading), f"{reading.times:,}"))
+            heading = ""
+        others = column_readings[_SHOWN_VALUES:]
+        if others:
+            times = sum(reading.times for reading in others)
+            rows.append(("", f"and {len(others):,} more", "", f"{times:,}"))
+    if not rows:
+        return []
+    return format_table(_HEADER, rows, numbers=["count"])
+
+
+def _describe(reading: Reading) -> str:
+    kind = reading.read_as.replace("-out", " out")
+    if not reading.detail:
+        return kind
+    if reading.read_as in {ReadAs.ANSWER, ReadAs.FIELD}:
+        return reading.detail
+    return f"{kind}: {reading.detail}"
