@@ -10,18 +10,17 @@ something else in some questions. The lists of both are in `vocabulary/`.
 """
 
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from functools import cache
 from typing import NamedTuple
 
 from quorate_counting.questions import MOTION_CHOICES, YES_NO_GRADES, Question, QuestionError
-from quorate_counting.vocabulary import FIRST_LANGUAGES, Words, languages
+from quorate_counting.vocabulary import Words
 
 # Templates for `Words`, in which `<answers.yes>` stands for any word in that list of the
 # vocabulary. `_load_words` replaces `{answer}` with "yes", "no" or "abstain".
 _SURE_WORDS = "<answers.{answer}>"
 _LIKELY_WORDS = "<answers.likely_{answer}>"
-_INITIALS = "<answers.{answer}_initials>"
 _CLAUSE_END = re.compile(r"[,:;(/]| [-\N{EN DASH}\N{EM DASH}] ")
 _BEFORE_WORDS = re.compile(r"[\W\d_]*(?:[A-Ca-c][.)] )?")  # a number, a letter or an emoji
 _UP_TO_LAST_LETTER = re.compile(r".*[^\W\d_]", re.DOTALL)
@@ -46,22 +45,14 @@ def likely_meaning(name: str) -> str:
     return meaning_of(clause) or _pick_only_meaning(_find_meanings(_LIKELY_WORDS, clause))
 
 
-def meaning_of_initial(letter: str, names: Sequence[str]) -> str:
-    """Return the answer that a teller means by typing one letter for a paper ballot, or "".
+def sure_meaning(name: str) -> str:
+    """Return a meaning as `meaning_of` does, and also for "1. Yes, raise it"."""
+    return meaning_of(_extract_first_clause(name))
 
-    T is yes in Polish and no in Dutch, so the language of the ballot's `names` is tried first.
-    English and German come next, and then all languages.
-    """
-    if len(letter) != 1:
-        return ""
-    ballot_languages = tuple(
-        language for language in languages() if _language_has_all(language, names)
-    )
-    for tried_languages in (ballot_languages or FIRST_LANGUAGES, FIRST_LANGUAGES, languages()):
-        meanings = _find_meanings(_INITIALS, letter, only=tried_languages)
-        if meanings:
-            return _pick_only_meaning(meanings)
-    return ""
+
+def without_label(name: str) -> str:
+    """Return an answer without the number, letter or emoji before it."""
+    return _BEFORE_WORDS.sub("", name, count=1)
 
 
 def readings(question: Question) -> list[Reading]:
@@ -119,29 +110,21 @@ def check_answer_order(question: Question) -> None:
 
 def _extract_first_clause(name: str) -> str:
     """Return the word that a choice begins with: "Oui" for "1. Oui, avec réserves"."""
-    unnumbered = _BEFORE_WORDS.sub("", name, count=1)
-    clause = _CLAUSE_END.split(unnumbered)[0]
+    clause = _CLAUSE_END.split(without_label(name))[0]
     if any(map(str.isdigit, clause)):
         return clause  # "No 5" is no answer
     words = _UP_TO_LAST_LETTER.match(clause)
     return words[0] if words else ""
 
 
-def _language_has_all(language: str, names: Iterable[str]) -> bool:
-    """Return whether each name is a sure word for yes, no or abstain in this language."""
-    return all(
-        _find_meanings(_SURE_WORDS, _extract_first_clause(name), only=(language,)) for name in names
-    )
-
-
-def _find_meanings(template: str, text: str, only: tuple[str, ...] = ()) -> list[str]:
-    """Return the answers whose list of words has the text. `only` limits the languages."""
-    return [answer for answer in MOTION_CHOICES if text in _load_words(template, answer, only)]
+def _find_meanings(template: str, text: str) -> list[str]:
+    """Return the answers whose list of words has the text."""
+    return [answer for answer in MOTION_CHOICES if text in _load_words(template, answer)]
 
 
 @cache
-def _load_words(template: str, answer: str, only: tuple[str, ...]) -> Words:
-    return Words(template.format(answer=answer.lower()), only)
+def _load_words(template: str, answer: str) -> Words:
+    return Words(template.format(answer=answer.lower()))
 
 
 def _pick_only_meaning(meanings: Sequence[str]) -> str:

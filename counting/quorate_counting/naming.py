@@ -11,17 +11,21 @@
 Names are compared after Unicode normalization. Errors reveal no choice.
 """
 
+import re
 import unicodedata
 from collections.abc import Iterable, Mapping, Sequence
 from typing import cast
 
-from quorate_counting.answer_words import meaning_of
+from quorate_counting.answer_words import meaning_of, sure_meaning, without_label
 from quorate_counting.answers import Answer, check
+from quorate_counting.folding import fold, without_accents
 from quorate_counting.questions import MOTION_CHOICES, YES_NO_GRADES, Question
 from quorate_counting.written_names import split_answer, with_written
 
 _MAX_LISTED_IDS = 5
 """An error lists only so many ids of questions, since there may be a hundred."""
+_STANDARD_LETTERS = {answer[0].lower(): answer for answer in MOTION_CHOICES}
+"""Y, N and A, which tellers may type whatever the ballot calls these answers."""
 
 
 def read_vote(questions: Sequence[Question], value: object) -> tuple[Answer, ...]:
@@ -68,32 +72,109 @@ def find_name(names: Sequence[str], text: str) -> int | None:
 
 def find_choice(question: Question, text: str) -> int | None:
     """Return the choice that a text names. A motion also takes a usual word, such as "yes"."""
-    usual_words = (
-        MOTION_CHOICES[: len(question.choices)] if question.counting_method.is_motion else ()
-    )
-    return _find_name_or_meaning(question.choices, usual_words, text)
+    return _find_name_or_meaning(question.choices, _choice_meanings(question), text)
 
 
 def find_grade(question: Question, text: str) -> int | None:
     """Return the grade that a text names. Yes, no and abstain also take a usual word."""
-    usual_words = YES_NO_GRADES if question.counting_method.yes_or_no else ()
-    return _find_name_or_meaning(question.grades, usual_words, text)
+    return _find_name_or_meaning(question.grades, _grade_meanings(question), text)
 
 
-def _find_name_or_meaning(
-    names: Sequence[str], usual_words: Sequence[str], text: str
-) -> int | None:
+def find_tellers_choice(question: Question, text: str) -> int | None:
+    """Return the choice that a teller means, by its name in any case, a usual word or a letter."""
+    return _find_tellers_answer(question.choices, _choice_meanings(question), text)
+
+
+def find_tellers_grade(question: Question, text: str) -> int | None:
+    """Return the grade that a teller means, by its name in any case, a usual word or a letter."""
+    return _find_tellers_answer(question.grades, _grade_meanings(question), text)
+
+
+def _choice_meanings(question: Question) -> Sequence[str]:
+    """Return what each choice counts as. It is empty unless the question is a motion."""
+    return MOTION_CHOICES[: len(question.choices)] if question.counting_method.is_motion else ()
+
+
+def _grade_meanings(question: Question) -> Sequence[str]:
+    """Return what each grade counts as. It is empty unless they are yes, no and abstain."""
+    return YES_NO_GRADES if question.grades and question.counting_method.yes_or_no else ()
+
+
+def _find_name_or_meaning(names: Sequence[str], meanings: Sequence[str], text: str) -> int | None:
     """Return the index of the name that a text matches, or else of the answer that it means."""
     index = find_name(names, text)
-    if index is not None or not usual_words:
+    if index is not None or not meanings:
         return index
+    return _find_usual_word(names, meanings, text)
+
+
+def _find_tellers_answer(names: Sequence[str], meanings: Sequence[str], text: str) -> int | None:
+    typed = fold(text)
+    equal = [index for index, name in enumerate(names) if fold(name) == typed]
+    if len(equal) == 1:
+        return equal[0]
+    if equal:  # the names differ only in case
+        return find_name(names, text)
+    if len(typed) == 1 and typed.isalpha():
+        return _find_letter(names, meanings, without_accents(typed))
+    if meanings:
+        return _find_usual_word(names, meanings, text)
+    return find_name(names, meaning_of(text))  # any ballot may list "Yes", "No" or "Abstain"
+
+
+def _find_usual_word(names: Sequence[str], meanings: Sequence[str], text: str) -> int | None:
+    """Return the answer that a word such as "aye" means, unless it could shorten another one.
+
+    Where "Against the merger" counts as Yes, "against" could mean either answer.
+    """
     meaning = meaning_of(text)
+    if not meaning:
+        return None
+    index = _find_meaning(names, meanings, meaning)
+    if index is None or sure_meaning(names[index]):
+        return index
+    words = _split_words(text)
+    for other_index, name in enumerate(names):
+        name_words = _split_words(without_label(name))
+        is_shortened = words in (name_words[: len(words)], name_words[-len(words) :])
+        if is_shortened and other_index != index:
+            return None
+    return index
+
+
+def _find_letter(names: Sequence[str], meanings: Sequence[str], letter: str) -> int | None:
+    """Return the one answer that a letter begins, or that it stands for as Y, N or A.
+
+    Under "Zustimmung, Ablehnung, Enthaltung", A does both, for different answers. So it is none.
+    """
+    standard = None
+    if letter in _STANDARD_LETTERS:
+        meaning = _STANDARD_LETTERS[letter]
+        standard = (
+            _find_meaning(names, meanings, meaning) if meanings else find_name(names, meaning)
+        )
+    if standard is None and not meanings:
+        return None  # a candidate's initial is too easily a mark or a typo
+    fitting = set[int]() if standard is None else {standard}
+    for index, name in enumerate(names):
+        spellings = (without_accents(fold(name)), without_accents(fold(without_label(name))))
+        if any(spelling.startswith(letter) for spelling in spellings):
+            fitting.add(index)
+    return fitting.pop() if len(fitting) == 1 else None
+
+
+def _find_meaning(names: Sequence[str], meanings: Sequence[str], meaning: str) -> int | None:
+    """Return the index of this ballot's "Yes", "No" or "Abstain"."""
     # An older election may have its words in the wrong order. So look first for a name with the
     # same meaning, and only then take the position that this meaning should have.
     for index, name in enumerate(names):
-        if meaning and meaning_of(name) == meaning:
+        if sure_meaning(name) == meaning:
             return index
-    return find_name(usual_words, meaning)
+    return find_name(meanings, meaning)
+
+
+def _split_words(text: str) -> list[str]:
+    return re.findall(r"\w+", without_accents(fold(text)))
 
 
 def contains_digits(names: Iterable[str]) -> bool:

@@ -297,7 +297,7 @@ def _add_total(
     poll: Poll, counts_by_weight: dict[int, dict[int | str, int]], label: str, amount: str
 ) -> None:
     """Read one total, whose `amount` is `N` or `N@WEIGHT`. Raises LocalError."""
-    question = poll.definition.questions[0]
+    question = poll.printed_questions[0]
     count, _, share = amount.partition("@")
     choice = typed.named_choice(question, label.strip())
     key = typed.total_label(question, label) if choice is None else choice

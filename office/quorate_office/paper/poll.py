@@ -1,6 +1,6 @@
 """An election, or a meeting's vote, that takes paper ballots."""
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from functools import cached_property
 from typing import Self
@@ -17,8 +17,13 @@ from quorate_client import (
 from quorate_client.errors import local_error
 from quorate_common.messages import Message
 from quorate_counting.definition import Definition
+from quorate_counting.publishing.sentences import display_names
+from quorate_counting.questions import Question
 from quorate_counting.shares import WeightUnit
+from quorate_office.i18n import translations
+from quorate_office.organisation.settings import Organisation
 from quorate_office.paper_tellers import cluster_id, register_paper, subject_of
+from quorate_office.print_templates import grade_names
 from quorate_office.refusal import Refused
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.electorates.secret import require_secret
@@ -92,6 +97,26 @@ class Poll:
     def store(self) -> Store:
         """The officers' store."""
         return self.codes.store
+
+    @cached_property
+    def language(self) -> str:
+        """The language that the ballot papers are printed in."""
+        return Organisation.load(self.store.folder).language
+
+    @cached_property
+    def printed_questions(self) -> tuple[Question, ...]:
+        """The questions with yes, no and abstain in the words that tellers see on the paper."""
+        gettext = translations(self.language).gettext
+        questions: list[Question] = []
+        for question in self.definition.questions:
+            if question.counting_method.is_motion:
+                choices = tuple(display_names(question, gettext))
+                questions.append(replace(question, choices=choices))
+            elif question.counting_method.yes_or_no:
+                questions.append(replace(question, grades=tuple(grade_names(question, gettext))))
+            else:
+                questions.append(question)
+        return tuple(questions)
 
     @property
     def is_awaited(self) -> bool:

@@ -66,14 +66,14 @@ def read_sheet(poll: Poll, content: bytes, file: str, sheet: str = "", missing: 
 
     `missing` is the number of marks that the tellers know to have no paper.
     """
-    headings = Headings(poll.definition.questions)
+    headings = Headings(poll.printed_questions)
     try:
         table, header_index, other_sheets = _find_table(headings, content, sheet)
     except InputError as error:
         where = f"{file}, line {error.line}" if error.line else file
         raise LocalError(f"{where}: {error}") from None
     if header_index is None:
-        ids = ", ".join(question.id for question in poll.definition.questions)
+        ids = ", ".join(question.id for question in poll.printed_questions)
         raise LocalError(f"{file}: has no header; the first row needs the questions' ids: {ids}")
     header, *below = table.rows[header_index:]
     if len(below) > 2 * MAX_MARKS:
@@ -143,7 +143,7 @@ def _repeats_header(row: Row, header: Row) -> bool:
 def _is_footer(poll: Poll, row: Row) -> bool:
     if not is_remark(row):
         return False
-    questions = poll.definition.questions
+    questions = poll.printed_questions
     return all(typed.named_choice(question, row.filled[0]) is None for question in questions)
 
 
@@ -219,7 +219,7 @@ def _empty_row_warnings(blank: Sequence[int], doubtful: Sequence[int]) -> Iterat
 def _numbered_grade_warnings(poll: Poll, layout: _Layout) -> Iterator[str]:
     """Say what numbers mean for yes, no and abstain. Raises LocalError if they are ticks."""
     answers = layout.columns.answers
-    for question, (shape, places) in zip(poll.definition.questions, answers, strict=True):
+    for question, (shape, places) in zip(poll.printed_questions, answers, strict=True):
         if not (question.grades and question.counting_method.yes_or_no):
             continue
         cells = {fold(_unformatted(row.text([place]))) for row in layout.rows for place in places}
@@ -257,7 +257,7 @@ def _read_row(poll: Poll, columns: Columns, row: Row) -> Papers:
 
     answers: list[typed.Given] = []
     is_spoilt = _is_ticked_column("spoilt", cell("spoilt"))
-    for index, question in enumerate(poll.definition.questions):
+    for index, question in enumerate(poll.printed_questions):
         shape, places = columns.answers[index]
         cells = [row.text([place]) for place in places]
         names = [row.text([place]) for place, owner in columns.written.items() if owner == index]
@@ -415,12 +415,16 @@ def _grade_boxes(question: Question, cells: Sequence[str]) -> list[str]:
             and not typed.is_blank(box)
             and typed.named_grade(question, box) is None
         ):
+            if question.counting_method.yes_or_no:
+                raise typed.unclear_answer(question)
             raise LocalError(f"a choice's cell should be {CellReader(question).expected}")
         boxes.append(box)
     return boxes
 
 
 def _not_on_ballot(question: Question) -> LocalError:
+    if question.counting_method.is_motion:
+        return typed.unclear_answer(question)
     hint = ", or put a written name into a column Write-in" if question.write_ins else ""
     return LocalError(f"it names something that is not on the ballot; check the spelling{hint}")
 

@@ -7,6 +7,7 @@
 | scoring | likewise. A grade is its name, or the number of its column |
 | cumulative | likewise. Each `x` is one vote: `xx - 1` |
 
+Yes, no and abstain are also the ballot's own words, or a letter that fits only one of them.
 Each written name follows a plus sign, after any numbers: `1 + Zoe Park`.
 `-` alone is a blank answer, and `/` a spoilt one. No error repeats an answer.
 """
@@ -16,13 +17,12 @@ from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from typing import Literal, cast
 
-from quorate_client.errors import local_error
-from quorate_counting.answer_words import meaning_of, meaning_of_initial
+from quorate_client.errors import LocalError, local_error
 from quorate_counting.answers import SPOILT, Answer, check
 from quorate_counting.folding import without_accents
 from quorate_counting.formats import sheet_cells
 from quorate_counting.formats.table import fold, plain_digits
-from quorate_counting.naming import find_choice, find_grade
+from quorate_counting.naming import find_tellers_choice, find_tellers_grade
 from quorate_counting.paper import complete, offered
 from quorate_counting.questions import YES_GRADE, Question
 from quorate_counting.vocabulary import Words
@@ -89,12 +89,14 @@ def read_answer(question: Question, text: str, withdrawn: Collection[int] = ()) 
     word = fold(as_sign(question, text[:MAX_TYPED_CHARS]))
     if is_spoilt(word):
         return SPOILT
-    parts = _split_entries(word)
+    parts = _split_entries(question, word)
     if not parts:
         raise local_error(
             "type the answer, or - for blank, or / for spoilt", code="paper-no-answer"
         )
-    if question.kind == "choosing" and not any(char.isdigit() for char in word):
+    has_digits = any(map(str.isdigit, word))
+    is_worded_motion = question.counting_method.is_motion and any(map(str.isalpha, word))
+    if question.kind == "choosing" and (is_worded_motion or not has_digits):
         choice = named_choice(question, word)
         if choice is not None:
             return checked(question, (choice,), withdrawn)
@@ -120,7 +122,7 @@ def _split_written(text: str) -> tuple[str, list[str]]:
 def _read_listed(question: Question, text: str) -> tuple[int, ...]:
     """Return the listed choices that are typed before written names."""
     word = fold(text)
-    return () if is_blank(word) else _read_choices(question, _split_entries(word))
+    return () if is_blank(word) else _read_choices(question, _split_entries(question, word))
 
 
 def with_names(
@@ -141,29 +143,38 @@ def with_names(
     return checked(question, answer, withdrawn)
 
 
-def _split_entries(text: str) -> list[str]:
+def _split_entries(question: Question, text: str) -> list[str]:
     """Split what is typed at spaces and commas, but not inside an answer such as "a favor"."""
     entries: list[str] = []
     for part in re.split("[,;+]", text):
         words = part.split()
         while words:
-            length = _entry_length(words)
+            length = _entry_length(question, words)
             entries.append(" ".join(words[:length]))
             del words[:length]
     return entries
 
 
-def _entry_length(words: Sequence[str]) -> int:
+def _entry_length(question: Question, words: Sequence[str]) -> int:
     """Return how many of the first words are one entry: the longest known answer, or else 1."""
-    for length in range(min(_MAX_ANSWER_WORDS, len(words)), 1, -1):
-        if " ".join(words[:length]) in _ANSWER:
+    grades = [fold(grade).split() for grade in question.grades if not grade[0].isdigit()]
+    most_words = max([_MAX_ANSWER_WORDS, *map(len, grades)])
+    for length in range(min(most_words, len(words)), 1, -1):
+        if words[:length] in grades or " ".join(words[:length]) in _ANSWER:
             return length
     return 1
 
 
-def _usual_word(text: str, names: Sequence[str]) -> str:
-    """Return "Yes", "No" or "Abstain" for a word or an initial that means it, or else the text."""
-    return meaning_of(text) or meaning_of_initial(fold(text), names) or text
+def unclear_answer(question: Question) -> LocalError:
+    """Return the error for a text that is not exactly one of a ballot's yes, no and abstain."""
+    names = question.grades or question.choices
+    answers = ", ".join(f"{number} = {name}" for number, name in enumerate(names, 1))
+    return local_error(
+        "this is not on the ballot, or could mean two of its answers; type the whole answer or "
+        f"its number: {answers}",
+        code="paper-unclear-answer",
+        answers=answers,
+    )
 
 
 def read_boxes(question: Question, boxes: Sequence[str], withdrawn: Collection[int]) -> Answer:
@@ -262,6 +273,8 @@ def _read_choices(question: Question, parts: Sequence[str]) -> tuple[int, ...]:
     if question.write_ins and any(char.isalpha() for char in "".join(parts)):
         problem = "type the numbers beside the crosses, and + before each written name"
         raise local_error(problem, code="paper-unmarked-name")
+    if question.counting_method.is_motion and any(map(str.isalpha, "".join(parts))):
+        raise unclear_answer(question)
     chosen = [_number(part, 1, len(question.choices)) - 1 for part in parts]
     if len(set(chosen)) < len(chosen):
         raise local_error("you have typed a number twice", code="paper-twice")
@@ -274,6 +287,8 @@ def _read_score(question: Question, text: str) -> int:
         return grade
     if is_blank(text):
         return _NO_SCORE
+    if question.counting_method.yes_or_no and any(map(str.isalpha, text)):
+        raise unclear_answer(question)
     if question.grades:
         return _number(text, 1, len(question.grades)) - 1
     return _number(text, 0, question.best)
@@ -283,16 +298,7 @@ def named_grade(question: Question, text: str) -> int | None:
     """Return the grade that has this name or initial. A number names none."""
     if not question.grades or _NUMBER.fullmatch(text):
         return None
-    grade = _only_index(question.grades, text)
-    if grade is not None:
-        return grade
-    return find_grade(question, _usual_word(text, question.grades))
-
-
-def _only_index(names: Sequence[str], text: str) -> int | None:
-    """Return the index of the name that equals a text in any case, if exactly one does."""
-    indexes = [index for index, name in enumerate(names) if fold(name) == fold(text)]
-    return indexes[0] if len(indexes) == 1 else None
+    return find_tellers_grade(question, text)
 
 
 def _number(text: str, least: int, most: int) -> int:
@@ -327,10 +333,7 @@ def read_written_totals(text: str) -> list[tuple[str, int]]:
 
 def named_choice(question: Question, text: str) -> int | None:
     """Return the choice that has this name, in any case. Yes and no have usual words too."""
-    choice = _only_index(question.choices, text)
-    if choice is not None:
-        return choice
-    return find_choice(question, _usual_word(text, question.choices))
+    return find_tellers_choice(question, text)
 
 
 def named_choices(question: Question, text: str) -> list[list[int]]:

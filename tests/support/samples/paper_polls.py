@@ -13,9 +13,10 @@ def asking(name, method="plurality", **more):
     return Question.from_json(fields | choices | more)
 
 
-def poll_of(questions, marks):
+def poll_of(questions, marks, language="en"):
     """Return a poll on these questions, in which `marks` voters are marked for paper."""
     definition = Definition(title="t", groups=("g",), questions=tuple(questions), ends_us=1)
     poll = Poll(None, None, Election(), definition)
     vars(poll)["marks"] = [PaperMark(number=number, weight=1) for number in range(marks)]
+    vars(poll)["language"] = language
     return poll

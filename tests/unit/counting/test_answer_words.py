@@ -3,7 +3,7 @@
 import pytest
 
 from quorate_counting import Question, count
-from quorate_counting.answer_words import doubtful, meaning_of_initial, misplaced
+from quorate_counting.answer_words import doubtful, misplaced
 from quorate_counting.naming import find_choice
 from quorate_counting.publishing.rule_wording import describe_reading
 from quorate_counting.publishing.sentences import CountWording
@@ -60,17 +60,15 @@ def test_a_voter_of_an_older_election_gets_the_choice_that_says_yes():
 
 
 @pytest.mark.parametrize(
-    ("letter", "names", "meaning"),
+    ("choices", "word", "choice"),
     [
-        ("t", ("Voor", "Tegen"), "No"),
-        ("t", ("Tak", "Nie"), "Yes"),
-        ("t", ("Yes", "No"), ""),
-        ("p", ("Pour", "Contre"), "Yes"),
-        ("p", ("Za", "Przeciw"), "No"),
-        ("e", ("Yes", "No", "Abstain"), "Abstain"),
-        ("a", ("A favor", "En contra", "Abstención"), ""),
-        ("e", ("A favor", "En contra", "Abstención"), "No"),
+        (("Against the merger", "For the merger"), "against", None),
+        (("Estoy en contra", "Estoy a favor"), "en contra", None),
+        (("No objection", "Objection"), "no", None),
+        (("For the merger", "Against the merger"), "against", 1),
+        (("Raise the fee", "Keep it for now"), "for", 0),
+        (("Yes, raise it", "No, keep it", "No opinion"), "no", 1),
     ],
 )
-def test_an_ambiguous_initial_is_read_in_the_ballots_language_or_not_at_all(letter, names, meaning):
-    assert meaning_of_initial(letter, names) == meaning
+def test_a_usual_word_that_could_shorten_another_answer_names_none(choices, word, choice):
+    assert find_choice(motion(*choices), word) == choice

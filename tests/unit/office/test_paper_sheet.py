@@ -93,7 +93,7 @@ def test_a_sheet_is_read_as_its_teller_means_it(question, content, answers):
         (BOARD, "Ann,Ben,Cy,Blank\nx,,,x\n", "line 2: it is marked as blank"),
         (BOARD, "Ann,Ben,Cy,Spoilt\nx,,,maybe\n", "line 2: the column spoilt should have"),
         (EACH, "Ann,Ben,Cy\n1,-,1\nspoilt,,\n", "like a tick"),
-        (EACH, "Ann,Ben,Cy\nYse,No,\n", "line 2: each: .* one of No, Abstain, Yes"),
+        (EACH, "Ann,Ben,Cy\nYse,No,\n", "line 2: each: .* 1 = No, 2 = Abstain, 3 = Yes"),
         (EACH, "Ann,Ben,Cy\n1,0,1\n", "like a tick"),
         (EACH, "Ann,Ben,Cy\nx,,x\n", "write the answers in words"),
         (BOARD, "board,note\nAnn,spoilt\n", "line 2: a note calls this paper spoilt"),

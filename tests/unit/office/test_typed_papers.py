@@ -10,7 +10,9 @@ from quorate_counting.definition import Definition
 from quorate_counting.questions import YES_NO_GRADES, Question
 from quorate_office.paper import Poll, typed
 from quorate_office.paper.counting import answers_of
+from quorate_office.paper.sheet import read_sheet
 from quorate_proto.v1.election_pb2 import Election
+from support.samples.paper_polls import poll_of
 
 
 def asking(method, **more):
@@ -99,3 +101,66 @@ def test_impossible_totals_are_refused(votes, valid):
 def test_an_answer_of_two_words_is_one_entry(text):
     question = asking("majority-judgment", grades=list(YES_NO_GRADES))
     assert typed.read_answer(question, text) == typed.read_answer(question, "yes abstain no")
+
+
+def letters_of(question):
+    """Return the letters that tellers may type, with the answer that each counts as."""
+    names = question.grades or question.choices
+    accepted = {}
+    for letter in "ABCDEFGHIJKLMNOPQRSTUVWXYZ":
+        try:
+            [index] = typed.read_answer(question, letter)
+        except LocalError as error:
+            refusal = str(error)
+        else:
+            accepted[letter] = names[index]
+    assert f"type the whole answer or its number: 1 = {names[0]}, 2 = {names[1]}" in refusal
+    return accepted
+
+
+@pytest.mark.parametrize(
+    ("answers", "letters"),
+    [
+        (("Yes", "No", "Abstain"), ("Y", "N", "A")),
+        (("For", "Against", "Abstain"), ("FY", "N", "")),
+        (("Zustimmung", "Ablehnung", "Enthaltung"), ("YZ", "N", "E")),
+        (("Dafür", "Dagegen", "Enthaltung"), ("Y", "N", "AE")),
+        (("A favor", "En contra", "En blanco"), ("Y", "N", "")),
+        (("Voor", "Tegen", "Onthouding"), ("VY", "NT", "AO")),
+        (("Tak", "Nie", "Wstrzymuję się"), ("TY", "N", "AW")),
+        (("1. Pour", "2. Contre", "3. Abstention"), ("PY", "CN", "A")),
+        (("Nai", "Ochi", "Lefko"), ("Y", "O", "AL")),
+    ],
+)
+def test_a_letter_counts_only_if_it_fits_one_answer_of_this_ballot(answers, letters):
+    expected = {}
+    for answer, own_letters in zip(answers, letters, strict=True):
+        expected |= dict.fromkeys(own_letters, answer)
+    yes, no, abstain = answers
+    motion = asking("motion", choices=[yes, no, abstain])
+    assert letters_of(motion) == expected
+    graded = asking("yes-no-abstain", choices=["Ann"], grades=[no, abstain, yes])
+    assert letters_of(graded) == expected
+    for index, answer in enumerate(answers):
+        assert typed.read_answer(motion, answer) == (index,)
+        assert typed.read_answer(motion, str(index + 1)) == (index,)
+
+
+def test_a_for_abstain_is_refused_if_it_begins_a_candidate():
+    assert typed.named_choice(asking("plurality", choices=["Ben", "Abstain"]), "A") == 1
+    assert typed.named_choice(asking("plurality", choices=["Ann", "Abstain"]), "A") is None
+
+
+def test_a_sheet_with_an_ambiguous_letter_is_refused_and_read_with_whole_words():
+    poll = poll_of([asking("motion", choices=["For", "Against", "Abstain"])], 2)
+    with pytest.raises(LocalError, match=r"line 3: q: .* type the whole answer"):
+        read_sheet(poll, b"q\nF\nA\n", "papers.csv")
+    papers = read_sheet(poll, b"q\nF\nagainst\n", "papers.csv").papers
+    assert [answers_of(paper) for paper in papers] == [[[0]], [[1]]]
+
+
+@pytest.mark.parametrize(("language", "letters"), [("de", "JNE"), ("de", "YNA"), ("fr", "PCA")])
+def test_the_standard_answers_take_the_letters_that_are_printed(language, letters):
+    poll = poll_of([asking("motion", choices=["Yes", "No", "Abstain"])], 3, language)
+    papers = read_sheet(poll, "\n".join(f"q{letters}").encode(), "papers.csv").papers
+    assert [answers_of(paper) for paper in papers] == [[[0]], [[1]], [[2]]]

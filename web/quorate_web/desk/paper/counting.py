@@ -134,7 +134,7 @@ def parse_paper(form: Form, poll: Poll) -> list[Papers]:
         weight = fields.read("share", partial(typed.read_weight, poll), 1)
         member = 0
     answers: list[typed.Given] = []
-    for index, question in enumerate(poll.definition.questions):
+    for index, question in enumerate(poll.printed_questions):
         read_answer = partial(typed.read_answer, question, withdrawn=poll.withdrawn(question.id))
         answers.append(fields.read(f"answer{index}", read_answer, ()))
     fields.raise_errors()
