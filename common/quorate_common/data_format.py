@@ -45,7 +45,10 @@ class DataFormat(enum.IntEnum):
     V8 = 8
     """An officer can set the cluster clock back. Cumulative votes, limited yes votes, write-ins."""
     V9 = 9
-    """The format of version 0.7. Its snapshots have version 9."""
+    """Write-ins for cumulative votes or without a candidate, and sealed definitions of version 6.
+
+    Its snapshots have version 9.
+    """
 
 
 LATEST_FORMAT = int(max(DataFormat))
@@ -71,6 +74,11 @@ NEEDS_FORMAT_8 = (
 NEEDS_FORMAT_9 = (
     "this needs data format 9, which the cluster enables once every node runs version 0.7 or "
     "newer and none holds the upgrade; finish the upgrade and try again"
+)
+WRITE_INS_NEED_FORMAT_9 = (
+    "write-ins with cumulative votes or without a listed candidate need data format 9, which the "
+    "cluster enables once every node runs version 0.7 or newer and none holds the upgrade; finish "
+    "the upgrade and try again"
 )
 STORE_NEEDS_FORMAT_6 = (
     "sharing a desk needs data format 6, which the cluster enables once every node runs version "

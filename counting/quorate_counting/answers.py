@@ -7,12 +7,14 @@ of tuples or lists:
 - choosing: the chosen choices, ascending, `(0, 3)`. Written names follow, `(0, "Zoe")`;
 - ranking: the ranks, best first, each ascending, `((2,), (0, 1))`;
 - scoring: an integer for every choice, -1 for none, `(5, -1, 0)`. Cumulative votes have the same
-  form, but with 0 for none, `(2, 0, 1)`.
+  form, but with 0 for none, `(2, 0, 1)`. Written names follow, each with its votes,
+  `(2, 0, ("Zoe", 1))`.
 
 Equal answers pack to equal bytes, and a blank packs to none. Choosing and ranking take one byte for
 each choice, in order, with 255 between two of equal rank (two bytes and 65535 if there are more
 than 255 choices). So the ranking above packs to the bytes 2, 0, 255, 1. Scoring takes one byte for
 each choice: the score + 1. A written name is the byte 255, which UTF-8 never has, and its UTF-8.
+Its cumulative votes take one byte between the two.
 """
 
 from collections.abc import Mapping, Sequence
@@ -20,11 +22,11 @@ from itertools import pairwise
 from typing import Final, cast
 
 from quorate_counting.questions import YES_GRADE, Question
-from quorate_counting.written_names import check_name, split_answer
+from quorate_counting.written_names import check_name, split_answer, written_votes
 
 ListedAnswer = tuple[int, ...] | tuple[tuple[int, ...], ...]
 """An answer without written names."""
-Answer = ListedAnswer | tuple[int | str, ...]
+Answer = ListedAnswer | tuple[int | str, ...] | tuple[int | tuple[str, int], ...]
 
 Profile = Mapping[bytes, int]
 """The input of a count: the total weight of the voters who gave each packed answer."""
@@ -57,11 +59,16 @@ def check(question: Question, answer: object) -> str:
     return _check_ranks(question, entries)
 
 
-def pack(question: Question, answer: Sequence[int | str] | Sequence[Sequence[int]]) -> bytes:
+def pack(question: Question, answer: Sequence[int | str | Sequence[int | str]]) -> bytes:
     """Return the encoding of an answer.
 
     The answer may break `min`, `max` and the rule on equal ranks, as imported ballots sometimes do.
     """
+    if question.write_ins and question.counting_method.cumulative:
+        votes_by_choice, _ = split_answer(answer)
+        parts = [bytes(votes + 1 for votes in votes_by_choice)]
+        parts += [bytes([votes]) + name.encode() for name, votes in written_votes(answer).items()]
+        return _WRITTEN_NAME.join(parts)
     if question.kind == "scoring":
         return bytes(score + 1 for score in cast("Sequence[int]", answer))
     if question.write_ins and not is_wide(question):
@@ -85,17 +92,19 @@ def unpack_with_names(question: Question, packed: bytes) -> Answer:
     listed, names = split_packed(question, packed)
     if not names:
         return unpack(question, packed)
+    if question.counting_method.cumulative:
+        votes_by_choice = cast("tuple[int, ...]", unpack(question, listed))
+        return (*votes_by_choice, *written_in(question, packed).items())
     entries: tuple[int | str, ...] = (*unpack_numbers(question, listed), *names)
     return entries
 
 
 def unpack(question: Question, packed: bytes) -> ListedAnswer:
     """Return the answer that `pack` encoded. Raises ValueError if it has a written name."""
+    if written_in(question, packed):
+        raise ValueError("the answer has a written name; use unpack_with_names")
     if question.kind == "scoring":
         return tuple(byte - 1 for byte in packed)
-    _, names = split_packed(question, packed)
-    if names:
-        raise ValueError("the answer has a written name; use unpack_with_names")
     numbers = unpack_numbers(question, packed)
     if question.kind == "choosing":
         return tuple(numbers)
@@ -115,11 +124,31 @@ def unpack(question: Question, packed: bytes) -> ListedAnswer:
 
 def split_packed(question: Question, packed: bytes) -> tuple[bytes, tuple[str, ...]]:
     """Return a packed answer without its written names, and those names."""
+    names = tuple(written_in(question, packed))
+    if not names:
+        return packed, ()
+    listed, _, _ = packed.partition(_WRITTEN_NAME)
+    return listed, names
+
+
+def listed_votes(question: Question, packed: bytes) -> dict[int, int]:
+    """Return the listed choices that a packed answer crosses or gives votes to, with the votes."""
+    listed, _ = split_packed(question, packed)
+    numbers = cast("tuple[int, ...]", unpack(question, listed))
+    if question.counting_method.cumulative:
+        return {choice: votes for choice, votes in enumerate(numbers) if votes}
+    return dict.fromkeys(numbers, 1)
+
+
+def written_in(question: Question, packed: bytes) -> dict[str, int]:
+    """Return the votes that a packed answer gives to each written name. A cross is one vote."""
     # A question is wide only with the new names of a review, which has left no written ones.
     if not question.write_ins or is_wide(question) or packed == SPOILT_PACKED:
-        return packed, ()
-    listed, *names = packed.split(_WRITTEN_NAME)
-    return listed, tuple(map(bytes.decode, names))
+        return {}
+    _, *parts = packed.split(_WRITTEN_NAME)
+    if question.counting_method.cumulative:
+        return {part[1:].decode(): part[0] for part in parts}
+    return {part.decode(): 1 for part in parts}
 
 
 def unpack_numbers(question: Question, packed: bytes) -> Sequence[int]:
@@ -152,6 +181,13 @@ def _check_chosen(question: Question, entries: Sequence[object]) -> str:
     if not question.write_ins:
         return _check_choices(question, entries)
     names = [entry for entry in entries if isinstance(entry, str)]
+    # If a name stands before a number, it is among these, and is refused as no number.
+    numbers = entries[: len(entries) - len(names)]
+    return _check_names(question, names) or _check_choices(question, numbers)
+
+
+def _check_names(question: Question, names: Sequence[str]) -> str:
+    """Return why an answer's written names are invalid, or "" if they are not."""
     if len(names) > question.max_write_ins:
         return f"write in at most {question.max_write_ins}, not {len(names)}"
     for name in names:
@@ -159,8 +195,7 @@ def _check_chosen(question: Question, entries: Sequence[object]) -> str:
             return problem
     if any(name >= next_name for name, next_name in pairwise(names)):
         return "written names stand in ascending order, none of them twice"
-    # If a name stands before a number, it is among these, and is refused as no number.
-    return _check_choices(question, entries[: len(entries) - len(names)])
+    return ""
 
 
 def _check_choices(question: Question, numbers: Sequence[object]) -> str:
@@ -210,13 +245,26 @@ def _check_scores(question: Question, scores: Sequence[object]) -> str:
     return _check_count(question, scored_count, "score")
 
 
-def _check_spread_votes(question: Question, votes_by_choice: Sequence[object]) -> str:
+def _check_spread_votes(question: Question, entries: Sequence[object]) -> str:
     """Return why cumulative votes are invalid, or "" if they are valid."""
-    if len(votes_by_choice) != len(question.choices):
-        return f"there must be {len(question.choices)} numbers of votes, one for each choice"
+    choice_count = len(question.choices)
+    if len(entries) < choice_count or (len(entries) > choice_count and not question.write_ins):
+        return f"there must be {choice_count} numbers of votes, one for each choice"
+    given_votes = list(entries[:choice_count])
+    names: list[str] = []
+    for entry in entries[choice_count:]:
+        match entry:
+            case [str(name), int(name_votes)] if name_votes > 0:
+                names.append(name)
+                given_votes.append(name_votes)
+            case _:
+                return "a written name stands in a pair with its votes, which are at least 1"
+    if problem := _check_names(question, names):
+        return problem
+
     used_votes = 0
     named_count = 0
-    for votes in votes_by_choice:
+    for votes in given_votes:
         if type(votes) is not int or not 0 <= votes <= question.best:
             return f"the votes for a choice are a whole number from 0 to {question.best}"
         used_votes += votes

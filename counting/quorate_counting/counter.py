@@ -16,7 +16,7 @@ from collections.abc import Callable, Collection, Mapping
 from dataclasses import replace
 from importlib import import_module
 
-from quorate_counting.answers import SPOILT_PACKED, Profile, split_packed
+from quorate_counting.answers import SPOILT_PACKED, Profile, listed_votes, split_packed, written_in
 from quorate_counting.decision import Context, decide
 from quorate_counting.questions import Question, QuestionError
 from quorate_counting.registry import METHODS
@@ -87,8 +87,8 @@ def _set_names_aside(
         listed, names = split_packed(question, packed)
         if names:
             written_answers += weight
-            written_votes += weight * len(names)
-        if names and all(choice in withdrawn for choice in listed):
+            written_votes += weight * sum(written_in(question, packed).values())
+        if names and all(choice in withdrawn for choice in listed_votes(question, packed)):
             written_only += weight
         else:
             listed_answers[listed] += weight

@@ -9,9 +9,9 @@ from dataclasses import dataclass
 from typing import cast
 
 from quorate_counting.questions import (
-    BYLAWS_VERSION,
     MAX_NAME_BYTES,
     MAX_TEXT_BYTES,
+    WRITE_INS_VERSION,
     Question,
     QuestionError,
     check_weighting,
@@ -26,7 +26,7 @@ RULES_VERSION = 2
 """Adds descriptions, decision rules such as quorums and majorities, and further methods."""
 ELECTORATES_VERSION = 3
 """Adds electorates, weight units, votes in meetings and double majorities. Needs data format 6."""
-LATEST_VERSION = BYLAWS_VERSION
+LATEST_VERSION = WRITE_INS_VERSION
 # The values of `Definition.codes`.
 ELECTION_CODES = "election"
 LASTING_CODES = "lasting"
@@ -238,7 +238,7 @@ class Definition:
         if unknown_names:
             raise DefinitionError(unknown_names[0], f"is none of {', '.join(sorted(_FIELD_NAMES))}")
         if fields.get("version", VERSION) not in range(VERSION, LATEST_VERSION + 1):
-            raise DefinitionError("version", "must be 1, 2, 3 or 4: this program knows no other")
+            raise DefinitionError("version", "must be 1, 2, 3, 4 or 5: this program knows no other")
 
         ends_us = _read_time(fields, "ends", least=1)
         opens_us = _read_time(fields, "opens", least=0) if "opens" in fields else 0

@@ -112,7 +112,8 @@ def assess(question: Question, result: Result, doubts: Doubts, *, weighted: bool
             could_change = _meets_quorum(question, result, doubts.papers)
         else:
             # The withheld ballots could go the same way as the papers, so both are added.
-            further_votes = Further(withheld_votes, absent_votes, result.unreviewed)
+            written_votes = margins.most_written(question, result)
+            further_votes = Further(withheld_votes, absent_votes, written_votes)
             further_heads = Further(void=withheld_heads, absent=doubts.papers.voters)
             could_change = margins.could_add_up(question, result, further_votes, further_heads)
 
@@ -175,7 +176,7 @@ def _could_write_ins_change(question: Question, result: Result) -> bool:
     """Return whether the written names alone leave the question undecided (rule 8)."""
     if not result.unreviewed or result.decision == "no-quorum":
         return False
-    further_votes = Further(written=result.unreviewed)
+    further_votes = Further(written=margins.most_written(question, result))
     return margins.could_add_up(question, result, further_votes, Further()) is not False
 
 

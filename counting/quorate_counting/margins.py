@@ -49,8 +49,8 @@ class Further(NamedTuple):
         void: the votes of ballots that the count got but could not read, and so has as void.
             These are the withheld ballots.
         absent: the votes of ballots that the count never got. These are paper ballots.
-        written: the votes of valid answers whose written names count for nobody yet. They are in
-            every base already.
+        written: the most that one choice can gain from written names that count for nobody yet.
+            Their answers are in every base already.
     """
 
     void: int = 0
@@ -93,6 +93,13 @@ def could_add_up(question: Question, result: Result, votes: Further, heads: Furt
     if question.write_ins:
         question, result = _with_unlisted(question, result)
     return _recount_could_change(question, result, votes, heads)
+
+
+def most_written(question: Question, result: Result) -> int:
+    """Return the most votes that a review of the written names could give to one choice."""
+    if result.write_ins is None or not question.counting_method.cumulative:
+        return result.unreviewed
+    return min(result.write_ins.votes, result.unreviewed * question.best)
 
 
 def _with_unlisted(question: Question, result: Result) -> tuple[Question, Result]:
@@ -194,7 +201,8 @@ def _recount(
     entitled = Headcount(voters=heads_base, weight=votes.base(majority, result.base))
     context = Context(entitled=entitled, weighted=True, heads=heads_profile)
 
-    added_votes = votes.total * question.best if is_score else votes.total
+    most_per_ballot = question.best if is_score else 1
+    added_votes = (votes.void + votes.absent) * most_per_ballot + votes.written
     return count(trial_question, build_profile(result.counts, added_votes), b"", context)
 
 

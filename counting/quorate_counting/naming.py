@@ -6,7 +6,8 @@
 - ranking: ["roof", ["garden", "bell"]], the best first, equal ones together;
 - scoring: {"Ann": 5, "Ben": 0}, or {"Ann": "good"} with named grades. An omitted choice has no
   score;
-- cumulative votes: {"Ann": 2, "Ben": 1}. An omitted choice gets none.
+- cumulative votes: {"Ann": 2, "Ben": 1}. An omitted choice gets none. Written names have
+  an entry of their own, {"Ann": 2, "write_in": {"Zoe": 1}}.
 
 Names are compared after Unicode normalization. Errors reveal no choice.
 """
@@ -20,7 +21,12 @@ from quorate_counting.answer_words import meaning_of, sure_meaning, without_labe
 from quorate_counting.answers import Answer, check
 from quorate_counting.folding import fold, without_accents
 from quorate_counting.questions import MOTION_CHOICES, YES_NO_GRADES, Question
-from quorate_counting.written_names import split_answer, with_written
+from quorate_counting.written_names import (
+    split_answer,
+    with_written,
+    with_written_votes,
+    written_votes,
+)
 
 _MAX_LISTED_IDS = 5
 """An error lists only so many ids of questions, since there may be a hundred."""
@@ -195,8 +201,11 @@ def describe_answer(question: Question, answer: Answer) -> str:
     if not answer:
         return "blank"
     if question.kind == "scoring":
-        scores = zip(question.choices, cast("tuple[int, ...]", answer), strict=True)
-        return ", ".join(f"{name}: {_describe_score(question, score)}" for name, score in scores)
+        numbers, _ = split_answer(answer)
+        scores = zip(question.choices, numbers, strict=True)
+        parts = [f"{name}: {_describe_score(question, score)}" for name, score in scores]
+        parts += [f"{name} (written in): {votes}" for name, votes in written_votes(answer).items()]
+        return ", ".join(parts)
     if question.kind == "choosing":
         chosen, written_names = split_answer(answer)
         names = [question.choices[number] for number in chosen]
@@ -262,16 +271,32 @@ def _read_scores(question: Question, value: object) -> Answer:
         return ()
     is_cumulative = question.counting_method.cumulative
     scores = [0 if is_cumulative else -1] * len(question.choices)
+    votes_by_text: list[tuple[str, int]] = []
     for name, written_score in scores_by_name.items():
+        if name == "write_in" and isinstance(written_score, Mapping):
+            votes_by_text = _read_written_votes(question, written_score)
+            continue
         [choice] = _find_choices(question, [name])
         is_grade_name = isinstance(written_score, str) or contains_digits(question.grades)
         score = find_grade(question, str(written_score)) if is_grade_name else written_score
         if type(score) is not int:
             raise ValueError(f"{question.id}: a score is {_describe_scale(question)}")
         scores[choice] = score
-    if is_cumulative and not any(scores):
-        return ()
-    return tuple(scores)
+    return with_written_votes(scores, votes_by_text) if is_cumulative else tuple(scores)
+
+
+def _read_written_votes(question: Question, value: object) -> list[tuple[str, int]]:
+    """Return each written name of a cumulative answer, with its votes."""
+    if not question.write_ins:
+        raise ValueError(f"{question.id}: this question takes no write-ins")
+    votes_by_text: list[tuple[str, int]] = []
+    for text, votes in cast("Mapping[object, object]", value).items():
+        if not isinstance(text, str) or type(votes) is not int or votes < 0:
+            raise ValueError(
+                f"{question.id}: write_in has each name with its votes, 0 to {question.best}"
+            )
+        votes_by_text.append((text, votes))
+    return votes_by_text
 
 
 def _describe_scale(question: Question) -> str:

@@ -19,7 +19,7 @@ from typing import cast
 
 from quorate_counting.answers import Answer
 from quorate_counting.questions import Question
-from quorate_counting.written_names import split_answer, with_written
+from quorate_counting.written_names import split_answer, with_written, written_votes
 
 
 def display_order(question: Question, seed: str, withdrawn: Collection[int] = ()) -> list[int]:
@@ -66,7 +66,7 @@ def named_choices(question: Question, answer: Answer) -> set[int]:
     if question.kind == "choosing":
         chosen, _ = split_answer(answer)
         return set(chosen)
-    numbers = cast("tuple[int, ...]", answer)
+    numbers, _ = split_answer(answer)
     lowest = _lowest_naming_score(question)
     return {choice for choice, score in enumerate(numbers) if score >= lowest}
 
@@ -94,5 +94,7 @@ def complete(question: Question, answer: Answer, withdrawn: Collection[int]) -> 
     if question.kind == "choosing":
         return with_written([*named, *fillers], written_names)
     lowest = _lowest_naming_score(question)
-    scores = cast("tuple[int, ...]", answer) or (lowest - 1,) * len(question.choices)
-    return tuple(lowest if choice in fillers else score for choice, score in enumerate(scores))
+    given_scores, _ = split_answer(answer)
+    scores = given_scores or (lowest - 1,) * len(question.choices)
+    filled = [lowest if choice in fillers else score for choice, score in enumerate(scores)]
+    return (*filled, *written_votes(answer).items())

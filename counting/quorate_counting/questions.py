@@ -35,6 +35,8 @@ MAX_SEATS = 200
 MAX_LIST_SEATS = 1000
 BYLAWS_VERSION = 4
 """The version with cumulative votes, a limit on yes votes and write-ins. It needs data format 8."""
+WRITE_INS_VERSION = 5
+"""The version with write-ins for cumulative votes, or without a candidate. It needs format 9."""
 MAX_WRITE_INS = 20
 """The most names that one answer may write in."""
 MAX_ELECTION_WRITE_INS = 100
@@ -105,6 +107,7 @@ class Question:
         max_per_candidate: the most of those votes that one choice may get. 0 means all of them.
         max_yes: for `yes-no-abstain/1`, the most yes votes in one answer. 0 means no limit.
         write_ins: voters may write in names. Each counts towards `min` and `max` like a choice.
+            `choices` may then be empty.
     """
 
     id: str
@@ -181,9 +184,11 @@ class Question:
     def version(self) -> int:
         """The oldest version of definitions that can express this question.
 
-        Version 1 has what release 0.2 has, version 2 what 0.3 has, version 3 what 0.5 has, and
-        version 4 the rest.
+        Version 1 has what release 0.2 has, version 2 what 0.3 has, version 3 what 0.5 has,
+        version 4 what 0.6 has, and version 5 the rest.
         """
+        if self.write_ins and (self.counting_method.cumulative or not self.candidates):
+            return WRITE_INS_VERSION
         if self.counting_method.since_version == BYLAWS_VERSION or self.max_yes or self.write_ins:
             return BYLAWS_VERSION
         if self.heads_majority:
@@ -304,7 +309,9 @@ class Question:
         # Read the fields first on which the limits and defaults of others depend.
         none_of_the_above = _read_none_of_the_above(fields)
         default_option = read_text(fields, "default_option", MAX_NAME_BYTES, "")
-        choices = _read_choices(fields, method, (none_of_the_above, default_option))
+        write_ins = read_flag(fields, "write_ins")
+        implied_names = (none_of_the_above, default_option)
+        choices = _read_choices(fields, method, implied_names, write_ins=write_ins)
         choice_count = len(choices)
         most_seats = MAX_LIST_SEATS if method.lists else MAX_SEATS
         seats = read_int(fields, "seats", default=1, least=1, most=most_seats)
@@ -312,7 +319,6 @@ class Question:
         votes = read_int(fields, "votes", default=seats, least=1, most=most_seats)
         per_candidate = read_int(fields, "max_per_candidate", default=votes, least=1, most=votes)
 
-        write_ins = read_flag(fields, "write_ins")
         nameable_count = choice_count + seats if write_ins else choice_count
         highest_max = 1 if method.one_choice else nameable_count
         default_max = min(seats, highest_max) if method.max_is_seats else highest_max
@@ -363,6 +369,11 @@ def needs_format_8(questions: Iterable[Question]) -> bool:
     return any(question.version >= BYLAWS_VERSION for question in questions)
 
 
+def needs_format_9(questions: Iterable[Question]) -> bool:
+    """Return whether a node before data format 9 would call one of the questions invalid."""
+    return any(question.version >= WRITE_INS_VERSION for question in questions)
+
+
 def check_write_in_count(questions: Iterable[Question]) -> None:
     """Raise QuestionError if the questions of one ballot take too many written names."""
     name_count = sum(question.max_write_ins for question in questions)
@@ -398,7 +409,7 @@ def _refuse_foreign_options(fields: Fields, method: CountingMethod) -> None:
 
 
 def _read_choices(
-    fields: Fields, method: CountingMethod, implied: tuple[str, ...]
+    fields: Fields, method: CountingMethod, implied: tuple[str, ...], *, write_ins: bool
 ) -> tuple[str, ...]:
     """Return the choices, followed by those `implied` names that the list lacks.
 
@@ -406,8 +417,8 @@ def _read_choices(
     """
     if method.is_motion and "choices" not in fields:
         return MOTION_CHOICES
-    choices = read_names(fields, "choices")
-    if all(name in implied for name in choices):
+    choices = () if write_ins and "choices" not in fields else read_names(fields, "choices")
+    if not write_ins and all(name in implied for name in choices):
         raise QuestionError("choices: there must be at least one", code="list-empty")
     return choices + tuple(name for name in implied if name and name not in choices)
 

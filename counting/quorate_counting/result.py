@@ -6,7 +6,7 @@ ballot order.
 """
 
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from hashlib import sha256
 from itertools import accumulate
 from typing import Any, Literal, NamedTuple, cast, get_args
@@ -124,12 +124,13 @@ class WriteIns:
     """The votes for written names. It never has their spellings.
 
     Attributes:
-        answers: the weight of the answers that have a written name. Nobody can gain more.
-        votes: the same, with each answer counted once for each of its written names.
+        answers: the weight of the answers that have a written name.
+        votes: the same, with each answer counted once for each vote that it gives to one.
         names: after a review, the new names. They are the choices after the listed ones.
         moved: after a review, the votes that each choice has gained.
         could_change: the question is undecided, and waits for the review. Only `doubts.py` sets
             this, and the canonical form lacks it.
+        has_review: there is a review. `moved` shows that too, unless there is no choice at all.
     """
 
     answers: int
@@ -137,15 +138,16 @@ class WriteIns:
     names: tuple[str, ...] = ()
     moved: tuple[int, ...] = ()
     could_change: bool = False
+    has_review: bool = field(default=False, compare=False)
 
     @property
     def is_reviewed(self) -> bool:
         """Whether an officer has said whom the spellings mean."""
-        return bool(self.moved)
+        return self.has_review or bool(self.moved)
 
     @property
     def void(self) -> int:
-        """The votes that a review found invalid, or that named one person a second time."""
+        """The votes that a review found invalid, or that exceed what one person may get."""
         return self.votes - sum(self.moved) if self.is_reviewed else 0
 
     def as_json(self) -> dict[str, object]:
@@ -485,6 +487,7 @@ def _read_write_ins(fields: dict[str, Any]) -> WriteIns:
         votes=_read_amount(fields["votes"]),
         names=tuple(map(_read_string, fields.get("names", ()))),
         moved=_read_amounts(fields.get("moved", ())),
+        has_review="moved" in fields,
     )
 
 

@@ -4,7 +4,8 @@ A count cannot know that "Zoe Park" and "Z. Park" are one person. So the signed 
 number of write-in votes, and `doubts.py` leaves it undecided if they could matter. A review
 *accepts* spellings, each for a listed choice or for a *new name*. All other spellings are invalid.
 
-1. An answer that names one person twice counts once for them.
+1. An answer that names one person twice counts once for them. Cumulative votes add up instead, to
+   at most the limit for one candidate.
 2. An answer that is left without any choice is void.
 3. A candidate who has withdrawn cannot return as a write-in.
 4. The officer has no say in a tie. The lot is drawn from the answers as they were cast, and a new
@@ -20,7 +21,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import replace
 from typing import NamedTuple
 
-from quorate_counting.answers import SPOILT_PACKED, Profile, pack, split_packed
+from quorate_counting.answers import SPOILT_PACKED, Profile, listed_votes, pack, written_in
 from quorate_counting.counter import count_with_lot
 from quorate_counting.decision import Context, with_further_choices
 from quorate_counting.questions import Question
@@ -46,9 +47,8 @@ def list_spellings(question: Question, profile: Profile) -> dict[str, int]:
     """Return the votes of each distinct spelling, in the order of code points."""
     votes_by_spelling = Counter[str]()
     for packed, weight in profile.items():
-        _, spellings = split_packed(question, packed)
-        for spelling in spellings:
-            votes_by_spelling[spelling] += weight
+        for spelling, votes in written_in(question, packed).items():
+            votes_by_spelling[spelling] += votes * weight
     return dict(sorted(votes_by_spelling.items()))
 
 
@@ -92,6 +92,7 @@ def _move_votes(
     """Return the answers with choices of `extended` for their spellings, and what has moved."""
     number_by_name = {name: number for number, name in enumerate(extended.choices)}
     reviewed_profile = Counter[bytes]()
+    most_votes = question.best if question.counting_method.cumulative else 1
     moved = [0] * len(extended.choices)
     written_answers = 0
     written_votes = 0
@@ -99,22 +100,42 @@ def _move_votes(
         if packed in (b"", SPOILT_PACKED):
             reviewed_profile[packed] += weight
             continue
-        listed, spellings = split_packed(question, packed)
-        if spellings:
+        votes_by_spelling = written_in(question, packed)
+        if votes_by_spelling:
             written_answers += weight
-            written_votes += weight * len(spellings)
+            written_votes += weight * sum(votes_by_spelling.values())
 
-        chosen = list(listed)  # one byte is one choice
-        for spelling in spellings:
-            number = number_by_name[accepted[spelling]] if spelling in accepted else None
-            if number is not None and number not in chosen:  # rule 1
-                chosen.append(number)
-                moved[number] += weight
-        reviewed_answer = pack(extended, sorted(chosen)) if chosen else SPOILT_PACKED  # rule 2
-        reviewed_profile[reviewed_answer] += weight
+        votes_by_choice = Counter(listed_votes(question, packed))
+        for spelling, votes in votes_by_spelling.items():
+            if spelling in accepted:
+                number = number_by_name[accepted[spelling]]
+                gain = min(votes, most_votes - votes_by_choice[number])  # rule 1
+                votes_by_choice[number] += gain
+                moved[number] += gain * weight
+        reviewed_profile[_pack_votes(extended, votes_by_choice)] += weight
 
     new_names = extended.choices[len(question.choices) :]
-    return reviewed_profile, WriteIns(written_answers, written_votes, new_names, tuple(moved))
+    write_ins = WriteIns(written_answers, written_votes, new_names, tuple(moved), has_review=True)
+    return reviewed_profile, write_ins
+
+
+def _pack_votes(question: Question, votes_by_choice: Counter[int]) -> bytes:
+    """Return the packed answer that gives these votes."""
+    if not votes_by_choice.total():  # rule 2
+        return SPOILT_PACKED
+    if question.counting_method.cumulative:
+        return pack(question, [votes_by_choice[choice] for choice in range(len(question.choices))])
+    return pack(question, sorted(votes_by_choice))
+
+
+def gives_away_listed_name(question: Question, accepted: Mapping[str, str]) -> bool:
+    """Return whether a spelling that is a listed choice's own name is accepted for another."""
+    listed_keys = {_comparison_key(name) for name in question.choices}
+    for spelling, name in accepted.items():
+        key = _comparison_key(spelling)
+        if key in listed_keys and key != _comparison_key(name):
+            return True
+    return False
 
 
 def _check_new_names(question: Question, new_names: tuple[str, ...]) -> None:

@@ -11,6 +11,7 @@ The booth has the same rules in `booth/formats/`.
 
 import re
 import unicodedata
+from collections import Counter
 from collections.abc import Iterable, Sequence
 
 MAX_WRITTEN_BYTES = 100
@@ -46,8 +47,40 @@ def with_written(chosen: Iterable[int], texts: Iterable[str]) -> tuple[int | str
     return (*sorted(chosen), *sorted(names))
 
 
+def with_written_votes(
+    votes_by_choice: Sequence[int], votes_by_text: Iterable[tuple[str, int]]
+) -> tuple[int | tuple[str, int], ...]:
+    """Return the cumulative answer with these votes. It is blank if it gives none.
+
+    The votes for a repeated name add up. An empty name, or one without votes, drops out.
+    """
+    votes_by_name = Counter[str]()
+    for text, votes in votes_by_text:
+        if votes and (name := tidy_name(text)):
+            votes_by_name[name] += votes
+    if not votes_by_name and not any(votes_by_choice):
+        return ()
+    return (*votes_by_choice, *sorted(votes_by_name.items()))
+
+
+def written_votes(answer: Sequence[object]) -> dict[str, int]:
+    """Return the votes that a valid answer gives to each written name. A cross is one vote."""
+    votes_by_name: dict[str, int] = {}
+    for entry in answer:
+        match entry:
+            case str(name):
+                votes_by_name[name] = 1
+            case [str(name), int(votes)]:
+                votes_by_name[name] = votes
+            case _:
+                pass  # a listed choice, a score or a rank
+    return votes_by_name
+
+
 def split_answer(answer: Sequence[object]) -> tuple[tuple[int, ...], tuple[str, ...]]:
-    """Return the listed choices and the written names of a valid answer that chooses."""
-    chosen = tuple(entry for entry in answer if isinstance(entry, int))
-    names = tuple(entry for entry in answer if isinstance(entry, str))
-    return chosen, names
+    """Return the numbers and the written names of a valid answer that does not rank.
+
+    The numbers are the listed choices, or each listed choice's score or cumulative votes.
+    """
+    numbers = tuple(entry for entry in answer if isinstance(entry, int))
+    return numbers, tuple(written_votes(answer))

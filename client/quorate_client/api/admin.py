@@ -37,10 +37,10 @@ from quorate_client.models import (
 )
 from quorate_client.transport.call import Call, Method
 from quorate_client.validation import MAX_PAGE_SIZE
-from quorate_common.data_format import DataFormat, upgrade_advice
+from quorate_common.data_format import WRITE_INS_NEED_FORMAT_9, DataFormat, upgrade_advice
 from quorate_common.messages import Message
 from quorate_counting.definition import Definition, DefinitionError
-from quorate_counting.questions import needs_format_8
+from quorate_counting.questions import Question, needs_format_8, needs_format_9
 from quorate_proto.clock_advice import CLUSTER_CLOCK_AHEAD
 from quorate_proto.signing.actions import ID_BYTES, action_message, row_signer
 from quorate_proto.signing.confusables import spellings
@@ -212,8 +212,7 @@ class AdminApi(StatusApi):
             "name": validation.text(name, "name"),
             "replaces": to_base64(replaces),
         }
-        if needs_format_8(definition.questions):
-            await self._check_format(DataFormat.V8)
+        await self._check_format_for(definition.questions)
         if definition.has_electorate(sealed=True):  # a node before format 6 would call it invalid
             await self._check_format(DataFormat.V6)
         async with self._needing_format_5(needs=definition.version > 1):
@@ -536,14 +535,21 @@ class AdminApi(StatusApi):
                 await self._check_format(DataFormat.V5)
             raise
 
-    async def _check_format(self, needed: DataFormat) -> None:
+    async def _check_format_for(self, questions: Sequence[Question]) -> None:
+        """Raise NotDone if the questions need data format 8 or 9, and the cluster lacks it."""
+        if needs_format_9(questions):
+            await self._check_format(DataFormat.V9, WRITE_INS_NEED_FORMAT_9)
+        elif needs_format_8(questions):
+            await self._check_format(DataFormat.V8)
+
+    async def _check_format(self, needed: DataFormat, advice: str = "") -> None:
         """Raise NotDone if the cluster still writes an older data format."""
         try:
             status = await self.cluster_status()
         except NotDone:
             return  # the node's own refusal stands
         if all(node.format < needed for node in status.nodes):
-            raise NotDone(upgrade_advice(needed))
+            raise NotDone(advice or upgrade_advice(needed))
 
     async def _send_as_registrar(
         self, call: Call, method: Method[D, A], request: D, outcome_type: type[O]

@@ -48,7 +48,6 @@ from quorate_client.validation import MAX_PAGE_SIZE
 from quorate_common.data_format import DataFormat
 from quorate_counting.answer_words import misplaced
 from quorate_counting.definition import MEMBERS
-from quorate_counting.questions import needs_format_8
 from quorate_counting.rules import Presence
 from quorate_proto.signing.codes import (
     RANDOM_BYTES,
@@ -286,8 +285,7 @@ class MeetingsApi(RollApi, AdminApi):
         stored_meeting = await self._find_meeting(meeting, act_id)
         if stored_meeting is None:
             return VoteResult(ActionOutcome.MEETING_NOT_FOUND)
-        if needs_format_8(draft.questions):
-            await self._check_format(DataFormat.V8)
+        await self._check_format_for(draft.questions)
         if draft.needs_format_6:  # an older node would call the draft invalid
             await self._check_format(DataFormat.V6)
         if not draft.questions:  # an agenda item without a vote

@@ -140,7 +140,8 @@ class VotingApi(ElectionsApi, AdminApi):
 
         Choices are numbered from 0. A blank answer is `[]`. A selection lists its choices in
         ascending order, such as `[0, 3]`. A ranking has the best first, such as `[[2], [0, 1]]`. A
-        rating has one score for each choice, with -1 for none.
+        rating has one score for each choice, with -1 for none. Written names come last, in
+        ascending order: `[0, "Zoe"]`, or with cumulative votes `[2, 0, ["Zoe", 1]]`.
 
         In a meeting, `card` is the voting card of a proxy that the voter holds. Check its ballot
         under the name `quorate_record.meetings.card_name(card)`.

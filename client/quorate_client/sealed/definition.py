@@ -50,6 +50,7 @@ from quorate_record.formats.definition import (
     Definition,
     Trustee,
     WeightClass,
+    has_strict_review,
     needs_weights,
     small_in_meeting,
     weight_classes,
@@ -84,6 +85,7 @@ class ClusterFacts:
         other_cas: the cluster's other CA certificates (DER).
         summary: the roll's head and its numbers of voters, which a preview gives instead of `roll`.
         read_token: the election's read token, if it is for members only.
+        data_format: the format that the cluster has enabled. It decides on `strict_review`.
     """
 
     cluster: bytes
@@ -94,6 +96,7 @@ class ClusterFacts:
     other_cas: tuple[bytes, ...] = ()
     summary: tuple[Head, VoterCounts] | None = None
     read_token: bytes = b""
+    data_format: int = 0
 
 
 def build_definition(
@@ -147,6 +150,7 @@ def build_definition(
         roll=head,
         salt=token_bytes(ID_BYTES),
         small=terms.small,
+        strict_review=has_strict_review(questions, facts.data_format),
         title=written.name,
         trustees=tuple(trustees[name] for name in trustee_names),
         wait_board_s=terms.wait_board,
@@ -237,6 +241,7 @@ class VoteFacts:
     now_us: int
     other_cas: tuple[bytes, ...] = ()
     audience: bytes = b""
+    data_format: int = 0
 
 
 def build_secret_vote(  # noqa: PLR0913 - a released signature
@@ -299,6 +304,7 @@ def build_secret_vote(  # noqa: PLR0913 - a released signature
         roll=facts.roll,
         salt=token_bytes(ID_BYTES),
         small=small_class_policy,
+        strict_review=has_strict_review(questions, facts.data_format),
         title=name,
         trustees=charter.trustees,
         wait_board_s=0,

@@ -46,7 +46,6 @@ from quorate_client.validation import MAX_PAGE_SIZE, new_request_id
 from quorate_common.data_format import DataFormat
 from quorate_counting.definition import MEMBERS
 from quorate_counting.definition import Definition as PlainDefinition
-from quorate_counting.questions import needs_format_8
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_proto.signing.electorate import hash_read_token
 from quorate_proto.signing.encoding import FieldReader, from_json, to_base64, to_json
@@ -124,14 +123,14 @@ class SealedAdminApi(AuditLogApi, RollApi, AdminApi):
             other_cas=self._list_other_cas(ca),
             summary=summary,
             read_token=read_token,
+            data_format=head.data_format,
         )
 
         # This also checks the weight classes. Callers freeze the roll only afterwards, so an
         # impossible election is refused while the roll can still change.
         definition = build_definition(written, election_id, trustees, facts)
         # Fail now, before the trustees sign it.
-        if needs_format_8(definition.questions):
-            await self._check_format(DataFormat.V8)
+        await self._check_format_for(definition.questions)
         if definition.by_heads or has_electorate:
             await self._check_format(DataFormat.V6)
         return definition
@@ -197,6 +196,7 @@ class SealedAdminApi(AuditLogApi, RollApi, AdminApi):
             now_us=now_us,
             other_cas=self._list_other_cas(charter.ca),
             audience=audience,
+            data_format=head.data_format,
         )
         return build_secret_vote(
             charter, name, asked, entitled, facts, count_every_ballot=count_every_ballot

@@ -860,8 +860,9 @@ def _available(
         return lookup
     if question.id in write_ins:
         reviewed = json.loads(write_ins[question.id])
-        return lookup._replace(counts=reviewed["counts"], new_names=reviewed["write_ins"]["names"])
-    return lookup._replace(counts=json.loads(result)["questions"][0]["counts"])
+        counts = reviewed.get("counts", ())  # a question without any choice has none
+        return lookup._replace(counts=counts, new_names=reviewed["write_ins"]["names"])
+    return lookup._replace(counts=json.loads(result)["questions"][0].get("counts", ()))
 
 
 def _read_election_hash(fields: Mapping[str, object]) -> bytes:

@@ -22,9 +22,15 @@ from quorate_client import (
     validation,
 )
 from quorate_client.errors import local_error
-from quorate_common.data_format import NEEDS_FORMAT_6, NEEDS_FORMAT_7, NEEDS_FORMAT_8, DataFormat
+from quorate_common.data_format import (
+    NEEDS_FORMAT_6,
+    NEEDS_FORMAT_7,
+    NEEDS_FORMAT_8,
+    WRITE_INS_NEED_FORMAT_9,
+    DataFormat,
+)
 from quorate_counting.definition import LASTING_CODES
-from quorate_counting.questions import needs_format_8
+from quorate_counting.questions import needs_format_8, needs_format_9
 from quorate_office.mail.mailings import take_up_invitation
 from quorate_office.meetings.codes import creating, follow_members
 from quorate_office.meetings.refusals import MeetingRefused, require
@@ -189,6 +195,9 @@ def _check_votes(client: Client, known: Meeting | None, changed: Mapping[str, Vo
     has_item_without_vote = not all(draft.questions for draft in changed.values())
     if has_item_without_vote and client.get_roll_head().data_format < DataFormat.V7:
         raise NotDone(NEEDS_FORMAT_7)
+    has_newest_question = any(needs_format_9(draft.questions) for draft in changed.values())
+    if has_newest_question and client.get_roll_head().data_format < DataFormat.V9:
+        raise NotDone(WRITE_INS_NEED_FORMAT_9)
     has_newer_question = any(needs_format_8(draft.questions) for draft in changed.values())
     if has_newer_question and client.get_roll_head().data_format < DataFormat.V8:
         raise NotDone(NEEDS_FORMAT_8)

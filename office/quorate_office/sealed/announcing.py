@@ -42,7 +42,7 @@ from quorate_office.sealed.setup_folder import SetupFolder, Step, missing_keys, 
 from quorate_office.sealed.signers import receipt_key_warnings
 from quorate_proto.signing.encoding import digest
 from quorate_record.crypto.trustee_keys import derive_keys
-from quorate_record.formats.definition import ID_BYTES, Definition, needs_weights
+from quorate_record.formats.definition import ID_BYTES, Definition, data_format_of, needs_weights
 from quorate_record.formats.setup import Accept
 from quorate_record.formats.signed_messages import Signed
 from quorate_record.trustees import session
@@ -327,6 +327,8 @@ def _describes(client: Client, frozen: Definition, written: WrittenElection) -> 
     facts = ClusterFacts(
         frozen.cluster, frozen.ca, frozen.nodes, (), frozen.opens_us, frozen.other_cas
     )
+    # The definition keeps its version, even if the cluster has since enabled a newer format.
+    facts = replace(facts, data_format=data_format_of(frozen.version))
     if frozen.codes:
         group = written.definition.groups[0]
         voters = {

@@ -18,6 +18,7 @@ from typing import NamedTuple, Protocol, cast
 
 from quorate_counting.questions import Question
 from quorate_counting.slate import why_cannot_withdraw
+from quorate_counting.write_ins import gives_away_listed_name
 from quorate_proto.signing.ed25519 import is_of_small_order, is_signed
 from quorate_proto.signing.electorate import MAX_NOTICE_BYTES, MAX_NOTICES
 from quorate_proto.signing.encoding import FieldReader, decode_entries, digest, to_base64, to_json
@@ -33,7 +34,7 @@ from quorate_record.formats.definition import (
     read_head,
 )
 from quorate_record.offline_votes import MAX_MARKS
-from quorate_record.write_in_review import Review, read_review
+from quorate_record.write_in_review import Review, accepted_in, read_review
 
 SECOND_US = 1_000_000
 CLUSTER_ACTIONS = frozenset({"close", "restored", "differs", "seen", "here"})
@@ -136,6 +137,8 @@ class ElectionHistory:
     """Whether each casting vote is yes, by question id. It too is replaced, and never changed."""
     write_ins: Review = ()
     """The officers' review of write-ins, or empty."""
+    write_ins_us: int = 0
+    """The time of that review, or 0."""
     marks: dict[int, Mark] = field(default_factory=dict[int, Mark])
     """The paper marks by number, in the order of the log."""
     mark_keys: dict[bytes, int] = field(default_factory=dict[bytes, int])
@@ -169,6 +172,13 @@ class ElectionHistory:
         if definition.meeting and not self.marks:
             return self.ends_us  # a meeting waits only if somebody is marked for paper
         return self.ends_us + definition.paper_s * SECOND_US
+
+    def complaints_end_us(self, definition: Definition) -> int:
+        """Return the earliest valid time of the `confirm` row, once the outcome is published."""
+        start_us = self.outcome_us
+        if definition.strict_review:
+            start_us = max(start_us, self.write_ins_us)
+        return start_us + definition.complaints_s * SECOND_US
 
     def active_losses(self, layer: int) -> list[KeyLoss]:
         """Return the declared losses of a layer's key that its trustee has not refuted."""
@@ -631,7 +641,7 @@ class ActionAuditor:
         else:
             history.casting_votes = {**history.casting_votes, question.id: yes}
 
-    def _apply_write_ins(self, _: Action, fields: FieldReader) -> Iterator[str]:
+    def _apply_write_ins(self, row: Action, fields: FieldReader) -> Iterator[str]:
         """Record the review of write-ins. `audit.write_ins` counts it again."""
         review = read_review(fields)
         history = self.history
@@ -643,8 +653,18 @@ class ActionAuditor:
             yield "reviews the write-ins after the election was confirmed or annulled"
         elif history.write_ins:
             yield "reviews the write-ins a second time"
+        elif self._definition.strict_review and self._gives_away_listed_name(review):
+            yield "counts a listed candidate's own name for somebody else"
         else:
             history.write_ins = review
+            history.write_ins_us = row.at_us
+
+    def _gives_away_listed_name(self, review: Review) -> bool:
+        accepted = accepted_in(review)
+        return any(
+            gives_away_listed_name(question, accepted.get(question.id, {}))
+            for question in self._definition.questions
+        )
 
     def _apply_confirm(self, row: Action, fields: FieldReader) -> Iterator[str]:
         outcome_hash = fields.data("hash", HASH_BYTES)
@@ -652,7 +672,7 @@ class ActionAuditor:
             return  # only the first final action counts
         if outcome_hash != self.history.outcome:
             yield "confirms a different outcome than the published one"
-        if row.at_us < self.history.outcome_us + self._definition.complaints_s * SECOND_US:
+        if row.at_us < self.history.complaints_end_us(self._definition):
             yield "confirms the outcome while complaints may still come"
         self.history.final_action = row
 

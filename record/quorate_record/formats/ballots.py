@@ -29,6 +29,7 @@ from typing import NamedTuple, Self, cast
 
 from quorate_counting import Answer, Question, check, pack
 from quorate_counting.answers import SPOILT, SPOILT_PACKED, ListedAnswer
+from quorate_counting.written_names import written_votes
 from quorate_proto.signing import merkle
 from quorate_proto.signing.ed25519 import SIGNATURE_BYTES, is_signed
 from quorate_proto.signing.encoding import (
@@ -94,7 +95,7 @@ def read(definition: Definition, plain: bytes) -> Vote | str:
     if isinstance(vote, str):
         return vote
     for answer in vote.answers:
-        if isinstance(answer, tuple) and any(isinstance(entry, str) for entry in answer):
+        if isinstance(answer, tuple) and written_votes(answer):
             raise ValueError("the ballot has a written name; use read_vote")
     return Vote(vote.tracker, vote.answers)
 

@@ -27,7 +27,7 @@ from quorate_counting import Question, QuestionError
 from quorate_counting.decision import needs_meeting
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES, MAX_LATECOMERS, MAX_PAPER_S
 from quorate_counting.definition import Definition as PlainDefinition
-from quorate_counting.questions import MAX_TEXT_BYTES, needs_format_8
+from quorate_counting.questions import MAX_TEXT_BYTES, needs_format_8, needs_format_9
 from quorate_counting.shares import WeightUnit
 from quorate_counting.written_names import MAX_WRITTEN_BYTES
 from quorate_proto.signing.ed25519 import is_of_small_order
@@ -65,7 +65,9 @@ def _longest_answer(question: Question) -> object:
     if question.kind == "ranking":
         return [[choice] for choice in last_choices]
     if question.counting_method.cumulative:
-        return [question.best] * count  # more votes than a voter has, but simple to specify
+        # These are more votes than a voter has, but simple to specify.
+        written_name = ["x" * MAX_WRITTEN_BYTES, question.best]
+        return [*[question.best] * count, *[written_name] * question.max_write_ins]
     # Scoring. A choice without a score is written as -1, which is longer than a score of one digit.
     is_unscored_longer = len(str(question.best)) < len("-1")
     scored = question.min if is_unscored_longer else question.max
@@ -92,6 +94,11 @@ WEIGHTS_VERSION = 4
 """The version with electorates, paper, shares, `by_heads`, and meetings that count every ballot."""
 BYLAWS_VERSION = 5
 """The version with cumulative votes, a limit on yes votes and write-ins."""
+REVIEW_VERSION = 6
+"""The version with `strict_review`, and with write-ins for cumulative votes or without a candidate.
+
+Only an election with write-ins has it.
+"""
 OFFICER = "officer"
 """The only value of `key_holder`."""
 MAX_TITLE_BYTES = 1000
@@ -131,8 +138,15 @@ def data_format_of(version: int) -> DataFormat:
         RULES_VERSION: DataFormat.V5,
         WEIGHTS_VERSION: DataFormat.V6,
         BYLAWS_VERSION: DataFormat.V8,
+        REVIEW_VERSION: DataFormat.V9,
     }
     return newer.get(version, DataFormat.V4)
+
+
+def has_strict_review(questions: Sequence[Question], data_format: int) -> bool:
+    """Return the field `strict_review` for a new election, in a cluster with this data format."""
+    has_write_ins = any(question.write_ins for question in questions)
+    return needs_format_9(questions) or (has_write_ins and data_format >= DataFormat.V9)
 
 
 def weight_classes(weights: Iterable[int]) -> tuple[WeightClass, ...]:
@@ -246,6 +260,10 @@ class Definition:
     """How long after the end paper ballots are taken; 0 allows none. Paper needs an electorate."""
     weight_unit: str = ""
     """How weights are shown; see `quorate_counting.shares`."""
+    strict_review: bool = False
+    """Whether the review of write-ins restarts the time for complaints, and may give a listed name
+    to nobody else. The encoding has no such field: its version says so.
+    """
     version: int = field(init=False, compare=False)
     """The oldest version of the format that can express this definition."""
     written: bytes = field(init=False, repr=False, compare=False)
@@ -261,6 +279,9 @@ class Definition:
         object.__setattr__(self, "e", election_hash(self.written))
 
     def _find_oldest_version(self) -> int:
+        has_write_ins = any(question.write_ins for question in self.questions)
+        if needs_format_9(self.questions) or (has_write_ins and self.strict_review):
+            return REVIEW_VERSION
         if needs_format_8(self.questions):
             return BYLAWS_VERSION
         has_double_majority = any(question.heads_majority for question in self.questions)
@@ -459,7 +480,7 @@ def trustee_json(trustee: Trustee) -> dict[str, str]:
 
 def _read_definition(fields: FieldReader) -> Definition:
     """Parse a definition's fields, and refuse fields that contradict each other."""
-    version = fields.integer("version", 1, BYLAWS_VERSION)
+    version = fields.integer("version", 1, REVIEW_VERSION)
     other_cas = fields.array("other_cas", 1, MAX_OTHER_CAS) if fields.has("other_cas") else []
     has_description = fields.has("description")
     if fields.array("suite") != SUITE:
@@ -505,6 +526,7 @@ def _read_definition(fields: FieldReader) -> Definition:
         roll=fields.inner("electorate" if codes else "roll", read_head),
         salt=fields.data("salt", ID_BYTES),
         small=fields.text("small"),
+        strict_review=version == REVIEW_VERSION,
         title=fields.text("title", MAX_TITLE_BYTES, least=1),
         trustees=fields.each("trustees", read_trustee, 1, MAX_TRUSTEES),
         wait_board_s=fields.integer("wait_board"),

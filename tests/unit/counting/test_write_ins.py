@@ -113,8 +113,8 @@ def test_written_name_counts_towards_the_minimum_after_a_withdrawal():
     assert complete(question, (0, "Zoe"), withdrawn=[1, 2]) == (0, 1, "Zoe")
 
 
-@pytest.mark.parametrize("method", ["motion", "irv", "cumulative", "dhondt", "yes-no-abstain"])
-def test_only_methods_with_crosses_take_write_ins(method):
+@pytest.mark.parametrize("method", ["motion", "irv", "score", "dhondt", "yes-no-abstain"])
+def test_only_methods_that_add_up_votes_take_write_ins(method):
     with pytest.raises(QuestionError, match=r"write_ins: .* it is for plurality, approval"):
         chair(method=method)
 

@@ -98,7 +98,7 @@ class ElectionProgress:
         """When the outcome may be confirmed, or 0 before it is published."""
         if not self.history.outcome:
             return 0
-        return self.history.outcome_us + self.terms.complaints_s * SECOND_US
+        return self.history.complaints_end_us(self.terms)
 
     def overdue_us(self) -> int:
         """Return when opening becomes overdue, or 0 if no layer is pending."""

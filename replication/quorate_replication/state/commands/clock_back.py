@@ -18,7 +18,6 @@ from collections.abc import Iterator
 
 from quorate_proto.internal import command_pb2 as pb
 from quorate_record.action_types import SetClockBack
-from quorate_record.audit.actions import SECOND_US
 from quorate_replication.state import limits
 from quorate_replication.state.ballot_box.sealed import SealedBox
 from quorate_replication.state.clock import is_ahead
@@ -51,8 +50,9 @@ def set_back(state: StateStore, _: SetClockBack, __: pb.Act, batch: pb.Batch) ->
 def _reached_times(state: StateStore, election: Election) -> Iterator[int]:
     """Yield the milestones that an election has passed.
 
-    They are its opening and its end, and in a sealed election the publication of the outcome and
-    the end of the time for complaints. Later actions are judged by them.
+    They are its opening and its end, and in a sealed election the publication of the outcome, a
+    review that restarts the time for complaints, and that time's end. Later actions are judged by
+    them.
     """
     now_us = state.clock.now_us
     if election.has_opened(now_us):
@@ -63,7 +63,9 @@ def _reached_times(state: StateStore, election: Election) -> Iterator[int]:
     if holds(election, SealedBox):
         history = history_of(state, election.box)
         yield history.outcome_us
-        complaints_end_us = history.outcome_us + election.box.terms.complaints_s * SECOND_US
+        if election.box.terms.strict_review:
+            yield history.write_ins_us
+        complaints_end_us = history.complaints_end_us(election.box.terms)
         if history.outcome and now_us >= complaints_end_us:
             yield complaints_end_us
 

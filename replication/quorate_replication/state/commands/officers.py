@@ -16,7 +16,7 @@ from typing import Any, TypeVar
 from quorate_common.data_format import LATEST_FORMAT, DataFormat
 from quorate_counting.decision import needs_meeting
 from quorate_counting.definition import MEMBERS, RULES_VERSION, Definition, default_latecomers
-from quorate_counting.questions import needs_format_8
+from quorate_counting.questions import needs_format_8, needs_format_9
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_proto.signing.ed25519 import MAX_OFFICER_SIGNATURE_BYTES
@@ -183,6 +183,8 @@ def _format_of_document(state: StateStore, act: pb.Act) -> DataFormat:
 def _format_of_vote(draft: VoteDraft) -> DataFormat:
     if not draft.questions:  # an item of the agenda without a vote
         return DataFormat.V7
+    if needs_format_9(draft.questions):
+        return DataFormat.V9
     if needs_format_8(draft.questions):
         return DataFormat.V8
     return DataFormat.V6 if draft.needs_format_6 else DataFormat.V4
@@ -190,6 +192,8 @@ def _format_of_vote(draft: VoteDraft) -> DataFormat:
 
 def _format_of_definition(definition: bytes) -> DataFormat:
     terms = parse_definition(definition)
+    if needs_format_9(terms.questions):
+        return DataFormat.V9
     if needs_format_8(terms.questions):
         return DataFormat.V8
     if terms.version > RULES_VERSION:

@@ -1,6 +1,7 @@
 // @ts-check
 /** The audit log, row by row, and the election's history: "Audit log" in the format's specification. */
 
+import { givesAwayListedName } from "../counting/write_ins.js";
 import { hasSmallOrder, isSigned } from "../crypto/ed25519.js";
 import { digest } from "../crypto/encoding.js";
 import { equal, isAscending, toBase64 } from "../formats/bytes.js";
@@ -46,6 +47,7 @@ export class History {
   /** @type {Row | null} */ announced = null;
   /** @type {Row | null} */ closed = null;
   /** @type {Row | null} */ outcome = null;
+  /** The start of the time for complaints. */ complaintsFrom = 0;
   /** The first confirmation or annulment. @type {Row | null} */ final = null;
   /** @type {Loss[]} */ losses = [];
   /** @type {{layer: number, evidence: string[], index: number}[]} */ overrides = [];
@@ -275,6 +277,7 @@ const RULES = {
     (_, { history, row, require }) => {
       require(!history.outcome && !history.final);
       history.outcome = row;
+      history.complaintsFrom = row.at;
     },
   ],
   "casting-vote": [
@@ -287,9 +290,16 @@ const RULES = {
   ],
   "write-ins": [
     reviewFields,
-    ({ questions }, { definition, history, require }) => {
+    ({ questions }, { definition, history, row, require }) => {
       require(definition.questions.some((question) => question.write_ins));
       require(history.outcome && !history.final && !history.review.length);
+      if (definition.version >= 6) {
+        for (const { accepted, question: id } of questions) {
+          const question = definition.questions.find((asked) => asked.id === id);
+          require(!question || !givesAwayListedName(question, accepted));
+        }
+        history.complaintsFrom = Math.max(history.complaintsFrom, row.at);
+      }
       history.review = questions;
     },
   ],
@@ -299,7 +309,7 @@ const RULES = {
       if (history.final) return;
       const { outcome } = history;
       require(outcome && outcome.object.hash === row.object.hash);
-      require(outcome && row.at >= outcome.at + definition.complaints * SECOND_US);
+      require(outcome && row.at >= history.complaintsFrom + definition.complaints * SECOND_US);
       history.final = row;
     },
   ],

@@ -57,7 +57,7 @@ const OPTIONS = {
   ties: (question) => !isMotion(question),
   top: ({ method }) => method === "score",
   votes: (question) => isCumulative(question) && question.votes !== (question.seats ?? 1),
-  write_ins: addsUpVotes,
+  write_ins: (question) => addsUpVotes(question) || isCumulative(question),
 };
 
 /** Return whether a definition's fields agree with each other. @param {import("../formats/definition.js").Definition} definition */
@@ -78,7 +78,7 @@ function isCanonical(question) {
     !method.endsWith("/1") &&
     areDistinct(choices) &&
     (kindOf(question) === "choosing" || choices.length <= 40) &&
-    (isMotion(question) ? [2, 3].includes(choices.length) && areInOrder(choices, [YES, NO, ABSTAIN]) : candidatesOf(question).length) &&
+    (isMotion(question) ? [2, 3].includes(choices.length) && areInOrder(choices, [YES, NO, ABSTAIN]) : candidatesOf(question).length || question.write_ins) &&
     (max === 1 || !(isMotion(question) || hasLists(question))) &&
     (!isCumulative(question) || question.min <= votesToSpread(question)) &&
     question.min <= choices.length + maxWriteIns(question) &&
@@ -105,6 +105,6 @@ function longestAnswer(question) {
   if (kindOf(question) === "choosing") return [...last, ...names];
   if (kindOf(question) === "ranking") return last.map((choice) => [choice]);
   const best = maxScoreOf(question);
-  if (isCumulative(question)) return choices.map(() => best);
+  if (isCumulative(question)) return [...choices.map(() => best), ...names.map((name) => [name, best])];
   return choices.map((_, at) => (at < (best < 10 ? min : max) ? best : -1));
 }

@@ -116,9 +116,9 @@ export function countWithLot(question, profile, places, context) {
 export function totalWriteIns(profile) {
   const totals = { answers: 0n, votes: 0n };
   for (const { answer, weight } of profile) {
-    const nameCount = answer === SPOILT ? 0 : splitAnswer(answer).names.length;
-    if (nameCount) totals.answers += weight;
-    totals.votes += weight * BigInt(nameCount);
+    const votes = answer === SPOILT ? [] : splitAnswer(answer).votes;
+    if (votes.length) totals.answers += weight;
+    totals.votes += weight * sum(votes.map(BigInt));
   }
   return totals.answers ? totals : undefined;
 }

@@ -4,6 +4,7 @@
  * `quorate_counting.doubts`. A test compares the two.
  */
 
+import { isCumulative, maxScoreOf } from "../formats/questions.js";
 import { couldAddUp, couldTurn } from "./margins.js";
 
 /** @typedef {import("../formats/questions.js").Question} Question */
@@ -27,6 +28,13 @@ const smaller = (a, b) => (a < b ? a : b);
 /** Return the votes of the answers whose written names count for nobody yet. @param {Result} result */
 export const unreviewedVotes = ({ write_ins }) => (write_ins && !write_ins.moved ? BigInt(write_ins.answers) : 0n);
 
+/** Return the most votes that a review could give to one choice. @param {Question} question @param {Result} result */
+function mostWritten(question, result) {
+  const unreviewed = unreviewedVotes(result);
+  if (!unreviewed || !isCumulative(question)) return unreviewed;
+  return smaller(BigInt(result.write_ins.votes), unreviewed * BigInt(maxScoreOf(question)));
+}
+
 /**
  * Return what an election's doubts mean for one question.
  *
@@ -41,7 +49,7 @@ export async function assess(question, result, { disputed, disputedMarks, isPape
   const nobody = { voters: 0n, weight: 0n };
   const written = unreviewedVotes(result);
   const couldChange = (/** @type {Headcount} */ absent) =>
-    couldAddUp(question, result, { void: votesOf(withheld), absent: votesOf(absent), written }, { void: heads, absent: absent.voters });
+    couldAddUp(question, result, { void: votesOf(withheld), absent: votesOf(absent), written: mostWritten(question, result) }, { void: heads, absent: absent.voters });
   const hasQuorumWith = (/** @type {Headcount} */ { voters, weight }) =>
     [[result.quorum.heads, voters], [result.quorum.weight, weight]].every(([check, more]) => !check || BigInt(check.voted) + more >= BigInt(check.needed));
   const [lacksQuorum, countsBallots] = [result.decision === "no-quorum", Boolean(question.quorum && !question.quorum.counts)];

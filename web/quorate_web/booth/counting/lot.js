@@ -43,6 +43,10 @@ function pack(question, answer) {
     const { chosen, names } = splitAnswer(answer);
     return Uint8Array.from([...chosen, ...names.flatMap((name) => [WRITTEN_NAME, ...utf8(name)])]);
   }
-  if (kindOf(question) === "scoring") return Uint8Array.from(answer, (score) => score + 1);
+  if (kindOf(question) === "scoring") {
+    const { chosen: scores, names, votes } = splitAnswer(answer);
+    const written = names.flatMap((name, index) => [WRITTEN_NAME, votes[index], ...utf8(name)]);
+    return Uint8Array.from([...scores.map((score) => score + 1), ...written]);
+  }
   return Uint8Array.from(answer.flatMap(([first, ...equal]) => [first, ...equal.flatMap((each) => [EQUAL_RANK, each])]));
 }

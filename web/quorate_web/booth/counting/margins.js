@@ -9,7 +9,7 @@ import { sortByAmount, sum } from "./seats.js";
 
 /** @typedef {import("../formats/questions.js").Question} Question */
 /** A result in its canonical form. @typedef {Record<string, any>} Result */
-/** Votes that a count lacks: of ballots that it has as void, of those that it never got, and of valid ones with unreviewed names. @typedef {{void: bigint, absent: bigint, written?: bigint}} Further */
+/** Votes that a count lacks: of ballots that it has as void, of those that it never got, and the most that one choice can gain from unreviewed names. @typedef {{void: bigint, absent: bigint, written?: bigint}} Further */
 /** Whether the outcome certainly stays the same with that many more votes. @typedef {(question: Question, result: Result, more: bigint) => boolean} Lead */
 
 /** @type {(string | undefined)[]} */
@@ -60,7 +60,7 @@ export async function couldAddUp(question, result, votes, heads) {
   if (!question.write_ins) return recountCouldChange(question, result, votes, heads);
   // One unlisted candidate is enough: if several could take a seat, one with all the votes can.
   const withUnlisted = { ...question, choices: [...question.choices, ""] };
-  return recountCouldChange(withUnlisted, { ...result, counts: [...result.counts, 0] }, votes, heads);
+  return recountCouldChange(withUnlisted, { ...result, counts: [...(result.counts ?? []), 0] }, votes, heads);
 }
 
 /** Return whether the outcome changes if all further votes go to any one choice. @param {Question} question @param {Result} result @param {Further} votes @param {Further} heads */
@@ -110,7 +110,7 @@ function recount(question, result, choice, votes, byHeads) {
     entitled.voters = baseWith(question.heads_majority, amount(result.heads.base), byHeads);
     rules.heads_majority = { ...question.heads_majority, of: "entitled" };
   }
-  const more = (votes.void + votes.absent + (votes.written ?? 0n)) * BigInt(isScore ? maxScoreOf(question) : 1);
+  const more = (votes.void + votes.absent) * BigInt(isScore ? maxScoreOf(question) : 1) + (votes.written ?? 0n);
   return count(rules, profileOf(result, more), new Uint8Array(), { entitled, voted: entitled, invalid: 0n, withdrawn: [], heads });
 }
 

@@ -4,6 +4,7 @@
  * has the rules, and a test compares the two.
  */
 
+import { isCumulative, maxScoreOf } from "../formats/questions.js";
 import { isWrittenName, sortNames, splitAnswer } from "../formats/written_names.js";
 import { countWithLot, toJsonValues, totalWriteIns } from "./count.js";
 import { SPOILT, drawLot } from "./lot.js";
@@ -41,7 +42,7 @@ export async function countReviewed(question, profile, seed, context, accepted) 
   if (!areNewNames(question, names) || bringsBackWithdrawn(question, accepted, context.withdrawn)) return null;
 
   const places = await drawLot(question, profile, seed, [...lotNumbers.values()]);
-  const { reviewed, moved } = moveVotes(choices, profile, accepted);
+  const { reviewed, moved } = moveVotes({ ...question, choices }, profile, accepted);
   const result = countWithLot({ ...question, choices }, reviewed, places, context);
   return { ...result, write_ins: toJsonValues({ ...totalWriteIns(profile), moved, names }) };
 }
@@ -49,23 +50,29 @@ export async function countReviewed(question, profile, seed, context, accepted) 
 /**
  * Return the answers with choices for their spellings, and the votes that each choice has gained.
  *
- * @param {string[]} choices with the new names
+ * @param {Question} question with the new names
  * @param {Profile} profile
  * @param {Accepted} accepted
  */
-function moveVotes(choices, profile, accepted) {
+function moveVotes(question, profile, accepted) {
+  const { choices } = question;
+  const mostVotes = isCumulative(question) ? maxScoreOf(question) : 1;
   const moved = choices.map(() => 0n);
   const reviewed = profile.map(({ answer, weight }) => {
     if (answer === SPOILT || !answer.length) return { answer, weight };
-    const { chosen, names: spellings } = splitAnswer(answer);
-    for (const spelling of spellings) {
+    const { chosen, names: spellings, votes } = splitAnswer(answer);
+    const votesByChoice = choices.map((_, choice) => (isCumulative(question) ? (chosen[choice] ?? 0) : Number(chosen.includes(choice))));
+    for (const [index, spelling] of spellings.entries()) {
       const name = accepted.get(spelling);
-      const choice = name === undefined ? -1 : choices.indexOf(name);
-      if (choice < 0 || chosen.includes(choice)) continue; // one person counts once
-      chosen.push(choice);
-      moved[choice] += weight;
+      if (name === undefined) continue;
+      const choice = choices.indexOf(name);
+      const gain = Math.min(votes[index], mostVotes - votesByChoice[choice]);
+      votesByChoice[choice] += gain;
+      moved[choice] += BigInt(gain) * weight;
     }
-    return { answer: chosen.length ? chosen : SPOILT, weight };
+    const named = [...choices.keys()].filter((choice) => votesByChoice[choice] > 0);
+    if (!named.length) return { answer: SPOILT, weight };
+    return { answer: isCumulative(question) ? votesByChoice : named, weight };
   });
   return { reviewed, moved };
 }
@@ -82,6 +89,12 @@ function areNewNames({ choices }, names) {
 function bringsBackWithdrawn({ choices }, accepted, withdrawn) {
   const withdrawnKeys = new Set(withdrawn.map((choice) => comparisonKey(choices[choice])));
   return [...accepted].flat().some((name) => withdrawnKeys.has(comparisonKey(name)));
+}
+
+/** Return whether a listed choice's own name is accepted for another. @param {Question} question @param {string[][]} accepted */
+export function givesAwayListedName({ choices }, accepted) {
+  const listedKeys = new Set(choices.map(comparisonKey));
+  return accepted.some(([spelling, name]) => listedKeys.has(comparisonKey(spelling)) && comparisonKey(spelling) !== comparisonKey(name));
 }
 
 /** Return a name without ASCII's capitals, spaces and punctuation. Unicode's tables differ between browsers. @param {string} name */

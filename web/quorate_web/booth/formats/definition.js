@@ -12,7 +12,7 @@ import { CodedError } from "../errors.js";
 import { regroupBits, toHex } from "./bytes.js";
 import { fromJson } from "./canonical_json.js";
 import { ballotWeights, checkMeetingVote, meetingFields } from "./meeting.js";
-import { needsVersion3, needsVersion5, needsWeights, question } from "./questions.js";
+import { needsVersion3, needsVersion5, needsVersion6, needsWeights, question } from "./questions.js";
 import { data, fieldError, flag, integer, list, matching, object, oneOf, text } from "./schema.js";
 import { electionHash } from "./signed_messages.js";
 
@@ -63,7 +63,7 @@ const required = {
     1,
     7,
   ),
-  version: oneOf(1, 2, 3, 4, 5),
+  version: oneOf(1, 2, 3, 4, 5, 6),
   wait_board: integer(),
   wait_last: integer(),
 };
@@ -136,7 +136,10 @@ export async function readDefinition(written) {
 }
 
 /** Return the oldest version that can express a definition. @param {ReturnType<typeof fields>} read */
-function versionOf({ by_heads, close_by_hand, codes, description, key_holder, meeting, other_cas, questions, small, weight_unit }) {
+function versionOf({ by_heads, close_by_hand, codes, description, key_holder, meeting, other_cas, questions, small, version, weight_unit }) {
+  // Any election with write-ins may have version 6, for its rules of the review.
+  if (version === 6 && questions.some((each) => each.write_ins)) return 6;
+  if (questions.some(needsVersion6)) return 6;
   if (questions.some(needsVersion5)) return 5;
   if (weight_unit || questions.some((each) => each.heads_majority)) return 4;
   if (codes || by_heads || (meeting && small === "accept")) return 4;

@@ -81,7 +81,7 @@ const NEWER_METHODS = ["cumulative", "dhondt", "meek", "motion", "sainte-lague",
 
 const fields = object(
   {
-    choices: list(name, 1, 200),
+    choices: list(name, 0, 200),
     id: text(64, 1),
     max: integer(1, 400),
     method: text(64, 1),
@@ -100,6 +100,7 @@ const fields = object(
 export const question = (value, where) => {
   const read = fields(value, where);
   if (!kindOf(read)) throw fieldError(`${where}.method`, "is not known here");
+  if (!read.choices.length && !read.write_ins) throw fieldError(`${where}.choices`, "must not be empty without write-ins");
   if (read.min > read.max || read.max > read.choices.length + (read.write_ins ? (read.seats ?? 1) : 0)) {
     throw fieldError(`${where}.max`, "must be from min to the number of choices");
   }
@@ -132,6 +133,9 @@ export const needsVersion3 = (question) =>
 /** Return whether a question needs version 5 of the definition. @param {Question} question */
 export const needsVersion5 = (question) => isCumulative(question) || Object.keys(VERSION_4).some((field) => field in question);
 
+/** Return whether a question needs version 6 of the definition. @param {Question} question */
+export const needsVersion6 = (question) => Boolean(question.write_ins) && (isCumulative(question) || !candidatesOf(question).length);
+
 /** Return how many names an answer may have written in. @param {Question} question */
 export const maxWriteIns = ({ max, seats = 1, write_ins }) => (write_ins ? Math.min(seats, max, MAX_WRITE_INS) : 0);
 
@@ -141,8 +145,14 @@ export const isCumulative = ({ method }) => method === "cumulative";
 /** Return how many votes each voter has in a cumulative vote. @param {Question} question */
 export const votesToSpread = ({ seats, votes }) => votes ?? seats ?? 1;
 
-/** Return the sum of a cumulative answer. @param {number[]} answer */
-export const votesUsed = (answer) => answer.reduce((total, votes) => total + votes, 0);
+/** Return a cumulative answer's votes for each listed choice, and then for each written name. @param {any[]} answer */
+export function votesGiven(answer) {
+  const { chosen, votes } = splitAnswer(answer);
+  return [...chosen, ...votes];
+}
+
+/** Return the sum of a cumulative answer. @param {any[]} answer */
+export const votesUsed = (answer) => votesGiven(answer).reduce((total, votes) => total + votes, 0);
 
 /** Return how many candidates an answer says yes to. @param {number[]} answer */
 export const yesVotes = (answer) => answer.filter((grade) => grade === YES).length;
@@ -196,7 +206,7 @@ export const sharesRanks = ({ method }) => method.startsWith("schulze");
 
 /**
  * Return whether an answer may be given: [] is a blank, choosing [0, 3] or [0, "Zoe"], ranking [[2], [0, 1]] with
- * the best first, scoring [5, -1, 0] with -1 for none, cumulative votes [2, 0, 1].
+ * the best first, scoring [5, -1, 0] with -1 for none, cumulative votes [2, 0, 1] or [2, 0, ["Zoe", 1]].
  *
  * @param {Question} question
  * @param {unknown} answer
@@ -205,13 +215,14 @@ export function isAnswer(question, answer) {
   if (!Array.isArray(answer)) return false;
   if (!answer.length) return question.blank !== false;
   const kind = kindOf(question);
+  if (isCumulative(question)) return isSpread(question, answer);
   if (kind === "scoring") {
     if (!areScores(question, answer) || answer.length !== question.choices.length) return false;
-    if (isCumulative(question) && votesUsed(answer) > votesToSpread(question)) return false;
     if (question.max_yes && yesVotes(answer) > question.max_yes) return false;
     return fits(question, answer.filter((score) => score >= lowestNamingScore(question)).length);
   }
   if (kind === "choosing") {
+    if (answer.some(Array.isArray)) return false;
     const { chosen, names } = splitAnswer(answer);
     if (names.length > maxWriteIns(question) || !areWrittenNames(names)) return false;
     return (!chosen.length || isRank(question, chosen)) && fits(question, answer.length);
@@ -225,6 +236,17 @@ export function isAnswer(question, answer) {
     new Set(ranked).size === ranked.length &&
     fits(question, ranked.length)
   );
+}
+
+/** Return whether cumulative votes are valid. @param {Question} question @param {any[]} answer not blank */
+function isSpread(question, answer) {
+  const { chosen, names } = splitAnswer(answer);
+  if (chosen.length !== question.choices.length) return false;
+  const arePairs = answer.slice(chosen.length).every((entry) => Array.isArray(entry) && entry.length === 2 && entry[1] > 0);
+  if (!arePairs || names.length > maxWriteIns(question) || !areWrittenNames(names)) return false;
+  const given = votesGiven(answer);
+  if (!areScores(question, given) || votesUsed(answer) > votesToSpread(question)) return false;
+  return fits(question, given.filter((votes) => votes > 0).length);
 }
 
 /** Return whether each entry is on the question's scale, or says "none". @param {Question} question @param {any[]} answer */

@@ -36,6 +36,23 @@ export const areWrittenNames = (names) =>
  */
 export const withWritten = (chosen, names) => [...[...chosen].sort((a, b) => a - b), ...sortNames(names)];
 
+/**
+ * Return the cumulative answer with these votes. It is blank if it gives none.
+ *
+ * @param {number[]} votesByChoice
+ * @param {{name: string, votes: number}[]} written tidied; the votes for a repeated name add up
+ */
+export function withWrittenVotes(votesByChoice, written) {
+  /** @type {Map<string, number>} */
+  const votesByName = new Map();
+  for (const { name, votes } of written) {
+    if (name && votes !== 0) votesByName.set(name, (votesByName.get(name) ?? 0) + votes);
+  }
+  if (!votesByName.size && votesByChoice.every((votes) => votes === 0)) return [];
+  const pairs = sortNames([...votesByName.keys()]).map((name) => [name, votesByName.get(name)]);
+  return [...votesByChoice, ...pairs];
+}
+
 /** Return the distinct names by code point, which is not JavaScript's own order. @param {string[]} names */
 export function sortNames(names) {
   const encoded = [...new Set(names)].map((name) => ({ name, bytes: utf8(name) }));
@@ -43,13 +60,15 @@ export function sortNames(names) {
 }
 
 /**
- * Return an answer's choices, and the written names that follow them.
+ * Return an answer's entries for the listed choices, the written names that follow them, and each
+ * name's votes. A name has one vote, unless it stands in a pair with its cumulative votes.
  *
  * @param {any[]} answer
- * @returns {{chosen: number[], names: string[]}}
+ * @returns {{chosen: number[], names: string[], votes: number[]}}
  */
 export function splitAnswer(answer) {
-  const firstName = answer.findIndex((entry) => typeof entry === "string");
+  const firstName = answer.findIndex((entry) => typeof (Array.isArray(entry) ? entry[0] : entry) === "string");
   const chosenCount = firstName < 0 ? answer.length : firstName;
-  return { chosen: answer.slice(0, chosenCount), names: answer.slice(chosenCount) };
+  const pairs = answer.slice(chosenCount).map((entry) => (Array.isArray(entry) ? entry : [entry, 1]));
+  return { chosen: answer.slice(0, chosenCount), names: pairs.map(([name]) => name), votes: pairs.map(([, votes]) => votes) };
 }
