@@ -1,6 +1,7 @@
 """The desk's mail pages, with a real node and a real SMTP server."""
 
 import re
+import time
 from contextlib import contextmanager
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
@@ -16,6 +17,7 @@ from quorate_client import Client, Unauthenticated
 from quorate_counting.definition import Definition
 from quorate_office.elections import drafting, practice
 from quorate_office.mail import Mailer, State
+from quorate_office.mail.queue import MailQueue
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.microsoft_account import save_cloud
 from quorate_office.organisation.settings import Organisation
@@ -194,6 +196,29 @@ def test_desk_sends_invitations_reminders_and_the_result(folder, client, server,
         inbox = desk.get("/mail/outbox", params={"election": name, "mail": 1}).text
         assert f"code={CodeList(folder / 'letters.csv').get('Alex Sample').code}" in inbox
         assert len(server.recipients) == 9
+
+
+def test_mail_that_the_senders_limit_has_returned_is_sent_again(folder, server, election):
+    about = {"election": election, "kind": "invitation"}
+    warning = "Many e-mails came back"
+
+    def return_all():
+        with MailQueue.open(folder) as queue:
+            [batch] = queue.batches(election)
+            for delivery in queue.deliveries(batch.id):
+                queue.mark_bounced(delivery.token, State.RETURNED, "over the limit", time.time())
+
+    with browser_at_desk(folder) as desk:
+        desk.post("/mail/write", data=about | {"do": "send", "sure": "yes"})
+        await_page(desk, about, "The invitations are sent")
+        assert warning not in desk.get("/mail", params=about).text
+        return_all()
+        await_page(desk, about, warning)
+        desk.post("/mail/resend", data=about | {"failed": "yes"})
+        eventually(lambda: len(server.recipients) == 6, "the mail is sent again")
+        await_page(desk, about, "The invitations are sent")
+        assert warning not in desk.get("/mail", params=about).text
+    assert sorted(server.recipients) == [ADA, ADA, BEN, BEN, CYN, CYN]
 
 
 def test_restarted_desk_keeps_a_pause_and_continues_runs_and_schedules(folder, server, election):

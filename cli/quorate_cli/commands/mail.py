@@ -326,6 +326,7 @@ def _print_batch(batch: Batch, deliveries: Sequence[Delivery], *, lists_everybod
         if lists_everybody or delivery.state not in {State.SENT, State.WAITING}
     ]
     console.print_table(("voter", "address", "state", "reply"), rows, header=False)
+    mail.warn_of_suspect_sender(batch.election, batch.kind, batch.counts)
 
 
 @app.command()
@@ -402,6 +403,7 @@ def _send(  # noqa: PLR0913 - the options
         # A resend concerns few voters, so a summary is enough.
         plan = mailer.summary(client, request) if request.resend else mailer.plan(client, request)
         _print_warnings(mailer, plan)
+        mail.warn_of_suspect_sender(plan.audience.election.name, request.kind, plan.counts)
         if request.fresh_codes and not plan.renews_codes:
             console.print_note(
                 "warning: this mailing has begun, so no code is replaced now; to replace the codes "

@@ -8,6 +8,7 @@ from datetime import UTC, datetime
 from quorate_cli.output import console
 from quorate_cli.output.times import format_iso, format_time
 from quorate_office.mail import Batch, Delivery, Ending, Kind, Plan, Report, State, describe_reason
+from quorate_office.mail.deliveries import is_sender_suspect
 
 _MINUTE_S = 60
 _HOUR_S = 3600
@@ -58,6 +59,21 @@ def warn_of_local_links(site: str) -> None:
     console.warn(f"the links lead to {site}, which only this machine opens")
 
 
+def warn_of_suspect_sender(election: str, kind: Kind, counts: Counter[State]) -> None:
+    """Warn if so many mails of a batch came back that the sender is the likely cause."""
+    if not is_sender_suspect(counts):
+        return
+    warning = (
+        f"{count_of(counts[State.RETURNED], 'mail')} came back, although the addresses may be "
+        "right; your provider may limit or block your account; if the replies name a limit, "
+        "set --rate or --daily-limit, and wait until it has passed"
+    )
+    if kind == Kind.INVITATION:
+        resend = console.command_line("quorate", "mail", "resend", election)
+        warning += f"; then run `{resend}`"
+    console.warn(warning)
+
+
 def ending_line(report: Report) -> str:
     """Return why a run has left mail unsent, and what to do."""
     left = count_of(report.progress.left, "mail")
@@ -95,6 +111,7 @@ def batch_json(batch: Batch, deliveries: Sequence[Delivery]) -> dict[str, object
         "kind": batch.kind.value,
         "begun": format_iso(datetime.fromtimestamp(int(batch.created), UTC)),
         "counts": counts_json(batch.counts),
+        "sender_suspected": is_sender_suspect(batch.counts),
         "voters": [
             {
                 "voter": delivery.voter,

@@ -15,6 +15,7 @@ from quorate_client.models import count_ballot_changes
 from quorate_office.jobs.mail import BackgroundSender, Run
 from quorate_office.mail import Batch, Kind, Mailer, Plan, Progress, Request, State
 from quorate_office.mail.audience import digest_ballot_changes
+from quorate_office.mail.deliveries import is_sender_suspect
 from quorate_office.mail.printed import count_due_letters, count_letters
 from quorate_office.mail.queue import by_category
 from quorate_office.organisation.settings import Organisation
@@ -159,12 +160,21 @@ class MailStatus:
         return self.continuation.batch or 0
 
     @property
+    def _states(self) -> Counter[State]:
+        if self.continuation is not None:
+            return self.continuation.counts
+        batch = self.state.latest(self.request.kind)
+        return batch.counts if batch else Counter()
+
+    @property
     def counts(self) -> dict[str, int]:
         """The number of that batch's voters in each category of `Search`."""
-        if self.continuation is not None:
-            return by_category(self.continuation.counts)
-        batch = self.state.latest(self.request.kind)
-        return by_category(batch.counts if batch else Counter())
+        return by_category(self._states)
+
+    @property
+    def is_sender_suspect(self) -> bool:
+        """Whether so many of that batch came back that the sender is the likely cause."""
+        return is_sender_suspect(self._states)
 
     @property
     def is_running(self) -> bool:

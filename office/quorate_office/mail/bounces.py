@@ -23,7 +23,12 @@ from quorate_client.errors import LocalError, local_error
 from quorate_office.mail.login import Login, tls_context
 from quorate_office.mail.message import BOUNDARY, MESSAGE_ID
 from quorate_office.mail.queue import DAY_S
-from quorate_office.mail.replies import clean_reply, is_wrong_address
+from quorate_office.mail.replies import (
+    clean_reply,
+    explanation_in,
+    is_wrong_address,
+    proves_wrong_address,
+)
 from quorate_office.organisation.mail_account import IMAP_PORTS, MailAccount, parse_server
 
 MAX_BOUNCE_BYTES = 128 << 10
@@ -44,6 +49,8 @@ _SES_ID = re.compile(rb"<([\w-]{16,100})@[\w.-]{0,100}amazonses\.com>")
 _QUOTED_HEADER = re.compile(r"(?im)^[> ]{0,8}(?:received|return-path|message-id|from|dkim-\w+):")
 """Finds where a bounce's own text ends, and its copy of our mail begins."""
 _SMTP_REPLY = re.compile(r"\b[45]\d\d[ -][45]\.\d.*")
+_HTML_TAG = re.compile(r"<[^<>]{1,1000}>")
+_WORD = re.compile(r"[^\W\d]{2}")
 _MODIFIED_UTF7 = re.compile(r"([ -%'-~]|&([A-Za-z0-9+,]{3,})?-)*")
 
 
@@ -53,14 +60,16 @@ class Bounce(NamedTuple):
     Attributes:
         token: the delivery's, or empty if the bounce does not quote it.
         reason: what the server said.
-        is_address_wrong: false if the cause may pass, such as a full mailbox or a spam filter.
+        is_address_wrong: the report blames the address, and not a cause that may pass.
         provider_id: the id that the provider gave the mail in place of ours, or empty.
+        is_doubtful: it blames the address in a way that a sender's trouble can also cause.
     """
 
     token: str
     reason: str
     is_address_wrong: bool = True
     provider_id: str = ""
+    is_doubtful: bool = False
 
 
 class _Failure(NamedTuple):
@@ -111,43 +120,64 @@ def parse_bounce(content: bytes) -> Bounce | None:
     try:
         message = message_from_bytes(content)
         reports = [part for part in message.walk() if "Action" in part and "Status" in part]
-        failure = _failure_in_reports(reports) if reports else _failure_in_prose(message)
+        prose = _prose_of(message)
+        failure = (
+            _failure_in_reports(reports, prose) if reports else _failure_in_prose(message, prose)
+        )
     except (RecursionError, ValueError):
         return None
     # A bounce that SES has sent has an id of the same form itself.
     quoted_ids = [ses_id for ses_id in ses_ids if ses_id not in _field(message, "Message-ID")]
     if failure is None or not failure.reason or not (token or quoted_ids):
         return None
+    is_address_wrong = is_wrong_address(failure.evidence)
     return Bounce(
         token=token,
-        reason=clean_reply(failure.reason.removeprefix("smtp;")),
-        is_address_wrong=is_wrong_address(failure.evidence),
+        reason=clean_reply(failure.reason),
+        is_address_wrong=is_address_wrong,
         provider_id=quoted_ids[0] if quoted_ids else "",
+        is_doubtful=is_address_wrong and not proves_wrong_address(failure.evidence),
     )
 
 
-def _failure_in_reports(reports: Sequence[MimeMessage]) -> _Failure | None:
+def _failure_in_reports(reports: Sequence[MimeMessage], prose: str) -> _Failure | None:
     """Return the first failure among a message's delivery status reports."""
     for report in reports:
         if _field(report, "Action").lower().startswith("failed"):
-            diagnosis = _field(report, "Diagnostic-Code")
+            diagnosis = _field(report, "Diagnostic-Code").removeprefix("smtp;")
             status = _field(report, "Status")
-            return _Failure(diagnosis or status, f"{status} {diagnosis}")
+            reason = diagnosis
+            if not _WORD.search(diagnosis):
+                reason = f"{diagnosis or status} {explanation_in(prose)}".strip()
+            return _Failure(reason, f"{status} {reason}")
     return None
 
 
-def _failure_in_prose(message: MimeMessage) -> _Failure | None:
+def _failure_in_prose(message: MimeMessage, prose: str) -> _Failure | None:
     """Return the failure that a server reports in plain text, without a status report."""
     subject = _field(message, "Subject")
     if not _DAEMON.search(_field(message, "From")) or _DELAY.search(subject):
         return None
-    first_part = next((part for part in message.walk() if not part.is_multipart()), message)
+    reply = _SMTP_REPLY.search(prose)
+    reason = reply[0] if reply else explanation_in(prose)
+    return _Failure(reason or subject or "returned", prose)
+
+
+def _prose_of(message: MimeMessage) -> str:
+    """Return the text that a bounce has for people, without its copy of our mail."""
+    first_part = message
+    while first_part.get_content_maintype() == "multipart" and first_part.is_multipart():
+        parts = first_part.get_payload()
+        if not parts or not isinstance(parts[0], MimeMessage):
+            return ""
+        first_part = parts[0]
+    if first_part.get_content_maintype() != "text":  # it may be our mail, with its code
+        return ""
     payload = first_part.get_payload(decode=True)
     text = payload.decode(errors="replace") if isinstance(payload, bytes) else ""
-    prose = _QUOTED_HEADER.split(text, maxsplit=1)[0]
-    reply = _SMTP_REPLY.search(prose)
-    reason = reply[0] if reply else subject
-    return _Failure(reason or "returned", f"{subject} {prose}")
+    if first_part.get_content_subtype() == "html":
+        text = _HTML_TAG.sub(" ", text)
+    return _QUOTED_HEADER.split(text, maxsplit=1)[0]
 
 
 def _field(part: MimeMessage, name: str) -> str:

@@ -1,7 +1,8 @@
 """Uses the mail account: finds its login, opens its transport, and reads its bounces."""
 
 import time
-from collections.abc import Callable, Generator, Sequence
+from collections import defaultdict
+from collections.abc import Callable, Generator, Mapping, Sequence
 from contextlib import closing, contextmanager
 from datetime import UTC, datetime
 from functools import cache
@@ -14,7 +15,8 @@ from quorate_common.messages import Message, message_of
 from quorate_common.sample_members import is_practice
 from quorate_office import sharing
 from quorate_office.letters.mailing import LetterElection
-from quorate_office.mail.bounces import check_imap, read_bounces, unreadable
+from quorate_office.mail.bounces import Bounce, check_imap, read_bounces, unreadable
+from quorate_office.mail.deliveries import Batch, are_too_many
 from quorate_office.mail.health import ACCOUNT_FAILURES, MailHealth, WatchedTransport
 from quorate_office.mail.ledger import QUEUE_FOLDER
 from quorate_office.mail.login import Login
@@ -148,11 +150,12 @@ class Carrier:
                 login = self._mailbox_login()
                 bounces = list(read_bounces(account, login, since=batches[0].created))
             tokens_by_provider_id = cache(queue.tokens_by_provider_id)  # read only if needed
+            by_batch: dict[int, dict[str, Bounce]] = defaultdict(dict)
             for bounce in bounces:
                 token = bounce.token or tokens_by_provider_id().get(bounce.provider_id, "")
-                state = State.BOUNCED if bounce.is_address_wrong else State.RETURNED
-                if queue.mark_bounced(token, state, bounce.reason, time.time()):
-                    new_bounces += 1
+                by_batch[queue.batch_of(token)].setdefault(token, bounce)
+            for batch in batches:
+                new_bounces += _mark_bounces(queue, batch, by_batch[batch.id])
         return new_bounces
 
     def check_login(self, timeout_s: float) -> None:
@@ -250,3 +253,19 @@ def describe_reason(reason: str) -> Message:
         return reason
     problem = f"the mail server did not take the mail: {reason}"
     return Message(problem, code="mail-not-taken", reply=reason)
+
+
+def _mark_bounces(queue: MailQueue, batch: Batch, bounces: Mapping[str, Bounce]) -> int:
+    """Record a batch's bounces, given by token, and return how many are new.
+
+    If many came back without proof of a wrong address, only proof blames one.
+    """
+    unproven = sum(bounce.is_doubtful or not bounce.is_address_wrong for bounce in bounces.values())
+    needs_proof = are_too_many(unproven, batch.counts)
+    new_bounces = 0
+    for token, bounce in bounces.items():
+        is_excused = needs_proof and bounce.is_doubtful
+        state = State.BOUNCED if bounce.is_address_wrong and not is_excused else State.RETURNED
+        if queue.mark_bounced(token, state, bounce.reason, time.time()):
+            new_bounces += 1
+    return new_bounces

@@ -59,6 +59,21 @@ class State(StrEnum):
 PENDING = frozenset({State.WAITING, State.DEFERRED, State.SENDING, State.UNKNOWN})
 WRONG_ADDRESS = frozenset({State.REFUSED, State.BOUNCED})
 FAILED = WRONG_ADDRESS | {State.RETURNED}
+_FEW_RETURNED = 3
+_MANY_RETURNED = 20
+_SUSPECT_SHARE = 0.1
+
+
+def are_too_many(returned: int, counts: Counter[State]) -> bool:
+    """Return whether so many mails of a batch came back that the sender is the likely cause."""
+    handed_over = counts[State.SENT] + counts[State.BOUNCED] + counts[State.RETURNED]
+    is_large_share = returned >= _FEW_RETURNED and returned >= _SUSPECT_SHARE * handed_over
+    return is_large_share or returned >= _MANY_RETURNED
+
+
+def is_sender_suspect(counts: Counter[State]) -> bool:
+    """Return whether a batch's returned mail points to a limit or a block of the sender."""
+    return are_too_many(counts[State.RETURNED], counts)
 
 
 class Delivery(NamedTuple):

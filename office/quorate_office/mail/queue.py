@@ -342,7 +342,17 @@ class MailQueue:
                 "WHERE token = ? AND state IN (?, ?)",
                 (state, CATEGORY_OF[state], reason, now, token, State.SENT, State.UNKNOWN),
             )
+            if state == State.RETURNED:  # later bounces may show that the address was not to blame
+                database.execute(
+                    "UPDATE mail_deliveries SET state = ?, reply = ? WHERE token = ? AND state = ?",
+                    (state, reason, token, State.BOUNCED),
+                )
         return changed.rowcount > 0
+
+    def batch_of(self, token: str) -> int:
+        """Return the id of a mail's batch, or 0 if the mail is not known."""
+        rows = self.store.query("SELECT batch FROM mail_deliveries WHERE token = ?", (token,))
+        return rows[0][0] if rows else 0
 
     def tokens_by_provider_id(self) -> dict[str, str]:
         """Return the tokens of sent mails by the last word of the reply, where SES puts its id."""

@@ -40,6 +40,10 @@ _NO_SUCH_ADDRESS = re.compile(
 # These are for the text of a bounce.
 _STATUS = re.compile(r"(?<![\d.])[45]\.\d{1,3}\.\d{1,3}(?!\.?\d)")
 _VAGUE_STATUS = re.compile(r"5\.\d\.0")
+_SURE_ADDRESS_STATUS = re.compile(r"5\.1\.([1-46]|10)")
+"""The statuses that only a bad address causes. A sender's trouble can cause the others."""
+_MAILBOX_UNAVAILABLE = re.compile(r"(?i)\b550\b.{0,80}\bmailbox unavailable")
+"""RFC 5321's own text for the code 550."""
 _FULL = re.compile(r"(?i)\b(quota|full(?! (message|header))|storage|voll)\b|overquota")
 _MAY_PASS = re.compile(
     r"(?i)\b(spam|polic(y|ies)|block|(black|deny)list|reputation|dmarc|spf\b|virus|too (large|big)"
@@ -48,6 +52,8 @@ _MAY_PASS = re.compile(
 
 _LOCAL_CHARACTER = r"""[^\s<>()\[\]"=:;,]"""
 _ADDRESS = re.compile(rf"(?<!{_LOCAL_CHARACTER}){_LOCAL_CHARACTER}+@[\w.-]*\w")
+_LEADING_ADDRESS = re.compile(rf"^<?{_ADDRESS.pattern}>?:? ?")
+_PARAGRAPH_BREAK = re.compile(r"\n[ \t\r]*\n")
 _SMTP_AUTH_OFF = re.compile(r"(?i)SmtpClientAuthentication is disabled")
 _SEND_AS_DENIED = re.compile(r"(?i)SendAsDenied|[ #]5\.7\.60\b")
 _VOTING_CODE = re.compile(r"(?i)(code(=|%3D))[\w-]+")
@@ -142,14 +148,41 @@ def _is_about_address(step: Step, code: int, words: str) -> bool:
 def is_wrong_address(bounce: str) -> bool:
     """Return whether a bounce's text reports a permanent failure of the address (RFC 3463).
 
-    The first precise status decides. Without one, the address is blamed unless the text names
-    another cause.
+    The first precise status decides. Without one, the text must say that there is no such mailbox,
+    and name no other cause. An unknown text blames nobody, since that stops all mail to a member.
     """
     words = _ADDRESS.sub("", bounce[:_MAX_BOUNCE_CHARS])
-    for status in _STATUS.findall(words):
-        if not _VAGUE_STATUS.fullmatch(status):
-            return status != _MAILBOX_FULL and _ADDRESS_STATUS.fullmatch(status) is not None
-    return not (_FULL.search(words) or _MAY_PASS.search(words))
+    if status := _precise_status(words):
+        return status != _MAILBOX_FULL and _ADDRESS_STATUS.fullmatch(status) is not None
+    if any(cause.search(words) for cause in (_FULL, _MAY_PASS, _ABOUT_SENDER)):
+        return False
+    return any(evidence.search(words) for evidence in (_NO_SUCH_ADDRESS, _MAILBOX_UNAVAILABLE))
+
+
+def proves_wrong_address(bounce: str) -> bool:
+    """Return whether a bounce has a status that the sender cannot have caused."""
+    words = _ADDRESS.sub("", bounce[:_MAX_BOUNCE_CHARS])
+    return _SURE_ADDRESS_STATUS.fullmatch(_precise_status(words)) is not None
+
+
+def _precise_status(words: str) -> str:
+    statuses = _STATUS.findall(words)
+    return next((status for status in statuses if not _VAGUE_STATUS.fullmatch(status)), "")
+
+
+def explanation_in(prose: str) -> str:
+    """Return the paragraph in which a bounce tells its reader why the mail has failed.
+
+    Servers write it next to the recipient's address. Without an address, it is the beginning.
+    """
+    parts = _PARAGRAPH_BREAK.split(prose[:_MAX_BOUNCE_CHARS].strip())
+    paragraphs = [" ".join(part.split()) for part in parts]
+    for index, paragraph in enumerate(paragraphs):
+        if _ADDRESS.search(paragraph):
+            explanation = _LEADING_ADDRESS.sub("", paragraph)
+            following = paragraphs[index + 1 : index + 2]
+            return explanation or " ".join(following)
+    return " ".join(paragraphs[:2])
 
 
 def quotes_address(reply: str, address: str) -> bool:

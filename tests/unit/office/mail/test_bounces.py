@@ -14,6 +14,7 @@ from quorate_client import LocalError
 from quorate_office.mail import Delivery, Kind, Mail, Mailer, State
 from quorate_office.mail.account import save_account
 from quorate_office.mail.bounces import Bounce, parse_bounce, read_bounces
+from quorate_office.mail.deliveries import is_sender_suspect
 from quorate_office.mail.login import Login
 from quorate_office.mail.message import Sender, encode
 from quorate_office.mail.queue import MailQueue
@@ -80,8 +81,86 @@ def test_only_a_permanent_failure_of_the_address_makes_it_wrong(status, reply, i
     report = REPORT.replace(b"550 5.1.1 no\n    such user", reply.encode())
     report = report.replace(b"Status: 5.1.1", f"Status: {status}".encode())
     prose = f"From: postmaster@example.org\n\n{status} {reply}\n\n{QUOTED}\nOur spam policy"
-    assert parse_bounce(report) == Bounce(TOKEN, reply, is_wrong)
+    is_doubtful = is_wrong and status != "5.1.1"
+    assert parse_bounce(report) == Bounce(TOKEN, reply, is_wrong, is_doubtful=is_doubtful)
     assert parse_bounce(prose.encode()).is_address_wrong == is_wrong
+
+
+LIMIT = "Domain example.org has sent too much this hour. Message discarded."
+
+
+def vague_report(prose, token=TOKEN, status="5.0.0"):
+    """Return a report whose only explanation is its text for people."""
+    report = REPORT.decode().replace(TOKEN, token).replace("Status: 5.1.1", f"Status: {status}")
+    report = report.replace("Diagnostic-Code: smtp; 550 5.1.1 no\n    such user\n", "")
+    return report.replace("--b\n", f"--b\nContent-Type: text/plain\n\n{prose}\n--b\n", 1).encode()
+
+
+@pytest.mark.parametrize(
+    "prose",
+    [
+        f"This is a robot.\n\nThese have failed:\n\n  ada@example.org\n    {LIMIT}\n\nSorry.",
+        f"This is a robot.\n\n<ada@example.org>: {LIMIT}",
+        f"Not delivered to:\n\nada@example.org\n\n{LIMIT}\n\nSorry.",
+        LIMIT,
+    ],
+)
+def test_bounce_without_evidence_blames_no_address_and_shows_its_own_sentence(prose):
+    assert parse_bounce(vague_report(prose)) == Bounce(TOKEN, f"5.0.0 {LIMIT}", False)
+    plain = f"From: postmaster@example.org\nSubject: Failed\n\n{prose}\n\n{QUOTED}"
+    assert parse_bounce(plain.encode()) == Bounce(TOKEN, LIMIT, False)
+
+
+def test_reason_of_a_bounce_never_quotes_the_mail_that_came_back():
+    ours = "Content-Type: message/rfc822\n\nSubject: Vote\n\nYour code is 1234"
+    report = vague_report("MARK").replace(b"Content-Type: text/plain\n\nMARK", ours.encode())
+    assert parse_bounce(report).reason == "5.0.0"
+
+
+class Mailing:
+    """Ten invitations that were sent, and the mailbox that they come back to."""
+
+    def __init__(self, folder):
+        self.tokens = [f"{number:032x}" for number in range(10)]
+        sent = [
+            Delivery(token, token, f"{token}@example.org", "", token, State.SENT)
+            for token in self.tokens
+        ]
+        with MailQueue.open(folder) as queue:
+            queue.save(None, sent, election="board", kind=Kind.INVITATION, identity="", now=0)
+        self.box = mailbox.Maildir(folder / "box")
+        self.mailer = Mailer(folder, Organisation(mail=MailAccount(bounces=str(folder / "box"))))
+
+    def come_back(self, count, prose, status="5.0.0"):
+        for _ in range(count):
+            self.box.add(vague_report(prose, self.tokens.pop(), status))
+        assert self.mailer.read_bounces() == count
+        return self.mailer.batches()[0].counts
+
+
+def test_many_bounces_without_proof_excuse_the_addresses_that_they_blame(tmp_path):
+    mailing = Mailing(tmp_path)
+    counts = mailing.come_back(2, "550 mailbox unavailable")
+    assert counts == {State.SENT: 8, State.BOUNCED: 2}
+    assert not is_sender_suspect(counts)
+    counts = mailing.come_back(2, "550 mailbox unavailable")
+    assert counts == {State.SENT: 6, State.RETURNED: 4}
+    assert is_sender_suspect(counts)
+
+
+def test_many_bounces_with_proof_blame_the_addresses(tmp_path):
+    counts = Mailing(tmp_path).come_back(5, "Gone", status="5.1.1")
+    assert counts == {State.SENT: 5, State.BOUNCED: 5}
+    assert not is_sender_suspect(counts)
+
+
+def test_status_suspects_the_sender_when_many_mails_come_back(tmp_path, capsys):
+    Mailing(tmp_path).come_back(4, LIMIT)
+    assert main(["mail", "status", "--codes", str(tmp_path / "letters.csv")]) == 0
+    output = capsys.readouterr()
+    assert LIMIT in output.out
+    assert "4 mails came back" in output.err
+    assert "`quorate mail resend board`" in output.err
 
 
 @pytest.mark.parametrize("quotes_boundary", [False, True])

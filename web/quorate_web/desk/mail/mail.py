@@ -389,10 +389,13 @@ async def pause(ctx: DeskContext) -> Response:
 
 @desk_page
 async def resend(ctx: DeskContext) -> Response:
-    """Send one member their mail once more, with the code that they have now."""
+    """Send a mail once more, with today's code: to one member, or to all whom it has missed."""
     topic = await _read_topic(ctx)
     login = ctx.form.value("name")
     if not topic.is_ready:
+        return topic.redirect()
+    if ctx.form.is_set("failed"):
+        await _start_run(ctx, Request(topic.election.name, topic.kind, resend_failed=True))
         return topic.redirect()
     if topic.is_local and not confirmed(ctx):
         return ctx.render_page(ConfirmResendPage(topic=topic, login=login))
