@@ -19,13 +19,16 @@ from quorate_cli.options.common import (
     with_settings,
 )
 from quorate_cli.options.prompts import YesOption, confirm
+from quorate_cli.options.unheaded import UnheadedOption
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line, with_names
 from quorate_cli.output.outcomes import Rejected
+from quorate_cli.output.readings import readings_table
 from quorate_cli.output.times import format_iso, format_minute, format_time
 from quorate_client import ActionOutcome, LocalError, QuorateError, Unknown, new_request_id
 from quorate_client.files.io import read_file_or_pipe
 from quorate_common.commands import command_output
+from quorate_counting.formats.readings import Reading
 from quorate_office.mail import Mailer
 from quorate_office.paper import Poll, counting, marking, notices, printing, sheet, typed
 from quorate_record.offline_votes import Papers
@@ -233,6 +236,7 @@ def enter(  # noqa: PLR0913 - the papers, and what the tellers confirm
     sheet_name: Annotated[
         str, typer.Option("--sheet", metavar="NAME", help="The workbook's sheet.")
     ] = "",
+    unheaded: UnheadedOption = None,
     tellers: TellerOption = None,
     missing: MissingOption = 0,
     compared: ComparedOption = False,
@@ -241,8 +245,9 @@ def enter(  # noqa: PLR0913 - the papers, and what the tellers confirm
 ) -> None:
     """Enter all paper ballots, show their summary, and let the count begin.
 
-    For the registrar, after online voting. Nothing is final until you confirm the summary. If it is
-    interrupted after that, run `quorate paper finish`.
+    For the registrar, after online voting. A table shows how the values in a file were read.
+    Nothing is final until you confirm the summary. If it is interrupted after that, run `quorate
+    paper finish`.
 
     Example: quorate paper enter board --total Ann=7 --total Ben=4 --teller Cyn --teller Dee
     """
@@ -252,14 +257,19 @@ def enter(  # noqa: PLR0913 - the papers, and what the tellers confirm
         poll = Poll.of(client, load_codes(codes), name)
         if not poll.is_awaited:
             raise poll.refusal()
+        readings = None
         if file:
             content = read_file_or_pipe(file, sheet.MAX_FILE_BYTES)
-            papers, warnings = sheet.read_sheet(poll, content, str(file), sheet_name, missing)
+            (papers, warnings), readings = sheet.read_papers(
+                poll, content, str(file), sheet=sheet_name, missing=missing, unheaded=unheaded
+            )
+            console.print_note(*readings_table(readings), "")
             console.warn(*(f"{file}: {warning}" for warning in warnings))
         else:
             papers = _read_totals(poll, totals or ())
         summary = counting.summarize(poll, papers)
-        _finish(settings, poll, summary, _TellerOptions(tellers or (), missing, compared, yes))
+        options = _TellerOptions(tellers or (), missing, compared, yes)
+        _finish(settings, poll, summary, options, readings)
 
 
 def _read_totals(poll: Poll, totals: Sequence[str]) -> list[Papers]:
@@ -341,7 +351,11 @@ def finish(  # noqa: PLR0913 - what the tellers confirm
 
 
 def _finish(
-    settings: Settings, poll: Poll, summary: counting.Summary, options: _TellerOptions
+    settings: Settings,
+    poll: Poll,
+    summary: counting.Summary,
+    options: _TellerOptions,
+    readings: Sequence[Reading] | None = None,
 ) -> None:
     """Have the tellers confirm the summary, unless they have, and send it."""
     if not summary.is_confirmed:
@@ -351,7 +365,7 @@ def _finish(
         retry_hint(settings, [], "paper", "finish", *retry_arguments),
         interrupt_hint(["paper", "finish", *settings.flags(), *retry_arguments]),
     ):
-        _print_finished(settings, poll, counting.send(poll))
+        _print_finished(settings, poll, counting.send(poll), readings)
 
 
 def _confirm(
@@ -407,14 +421,21 @@ def _question_lines(totals: counting.Totals) -> Iterator[str]:
         yield f"blank: {totals.blank:,}, spoilt: {totals.spoilt:,}"
 
 
-def _print_finished(settings: Settings, poll: Poll, finished: counting.Finished) -> None:
-    document = {
+def _print_finished(
+    settings: Settings,
+    poll: Poll,
+    finished: counting.Finished,
+    readings: Sequence[Reading] | None = None,
+) -> None:
+    document: dict[str, object] = {
         "election": poll.name,
         "outcome": "DONE" if finished.is_new else "UNCHANGED",
         "marks": finished.marks,
         "papers": finished.papers,
         "missing": finished.marks - finished.papers,
     }
+    if readings is not None:
+        document["readings"] = [reading.as_json() for reading in readings]
     verb = "finished" if finished.is_new else "already finished"
     console.print_result(
         document,

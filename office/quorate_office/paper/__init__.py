@@ -5,6 +5,7 @@ tellers enter the papers, which must match the marks. A `Poll` is the election o
 
 `printing` makes ballot papers and return slips. `marking` finds members and marks them, and
 `notices` mails them. `typed` and `sheet` read what tellers enter, and `counting` sends it.
+`sheet_reader` reads a sheet without a poll, so `quorate count` uses it too.
 `overviews` has the queries of the desk's pages.
 """
 

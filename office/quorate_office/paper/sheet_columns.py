@@ -8,20 +8,26 @@ A question has one of three shapes, as in the sheets of `quorate count`:
 
 Written names have columns of their own, headed "Write-in", beside any of these shapes.
 Other columns have a role, such as the paper's weight. A place is the index of a column.
+
+A column without a heading continues the answer to its left if it has a name from the ballot, or a
+plus sign before a written one. Otherwise it is not read, unless the user says that it has answers.
 """
 
+import re
 from collections import Counter, defaultdict
-from collections.abc import Collection, Container, Sequence
+from collections.abc import Collection, Container, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from difflib import get_close_matches
 from typing import Literal, NamedTuple
 
 from quorate_client import LocalError
 from quorate_counting import vocabulary
-from quorate_counting.formats.model import excerpt
+from quorate_counting.formats.model import BallotFileError, LineError, excerpt
 from quorate_counting.formats.sheet_cells import CellReader, rank_in_heading, vote_in_heading
 from quorate_counting.formats.sheet_layout import is_bookkeeping
 from quorate_counting.formats.table import MAX_HEADER_ROW, Row, fold, heading_key, plain_digits
+from quorate_counting.formats.unheaded import Unheaded
 from quorate_counting.questions import Question
 from quorate_office.paper import typed
 
@@ -40,12 +46,62 @@ _MIN_SIMILARITY = 0.8
 Shape = Literal["cell", "choices", "names"]
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class SheetOptions:
+    """The user's options for reading a sheet, and what else is known beside the questions.
+
+    Attributes:
+        sheet: the sheet of a workbook.
+        unheaded: whether filled columns without a heading have answers. None leaves that to the
+            reader.
+        ignore: the columns to leave out, by heading, or as `#3` or `column 3`.
+        weight: the column with each ballot's weight, named in the same way.
+        empty: the texts that stand for an empty cell.
+        as_marked: return each row as it is marked, or with its problem, and apply no rule to it.
+        withdrawn: the candidates who have withdrawn, by the id of their question.
+        max_rows: the most rows below the header, if fewer than any table may have.
+    """
+
+    sheet: str = ""
+    encoding: str | None = None
+    unheaded: Unheaded | None = None
+    ignore: tuple[str, ...] = ()
+    weight: str = ""
+    empty: tuple[str, ...] = ()
+    as_marked: bool = False
+    withdrawn: Mapping[str, Sequence[int]] = field(default_factory=dict[str, Sequence[int]])
+    max_rows: int | None = None
+
+
+class UnknownColumnError(BallotFileError):
+    """A heading that is about no question, and has no role. `place` is its column."""
+
+    def __init__(self, line: int, place: int, title: str) -> None:
+        text = f"the column {excerpt(title)} is no question or choice; rename or delete it"
+        super().__init__(LineError(line, text))
+        self.place = place
+
+
 class _Heading(NamedTuple):
     """A column of the question with an index. `position` is the index of its choice or rank."""
 
     question: int
     shape: Shape
     position: int = 0
+
+
+class _Unheaded(NamedTuple):
+    """A filled column without a heading.
+
+    Attributes:
+        left_place: the column of the answer that it could continue, if any.
+        has_answers: the user says so.
+    """
+
+    place: int
+    cells: set[str]
+    left_place: int | None
+    has_answers: bool
 
 
 class Answer(NamedTuple):
@@ -64,6 +120,10 @@ class Columns:
     unread: list[int] = field(default_factory=list[int])
     written: dict[int, int] = field(default_factory=dict[int, int])
     """For each column of written names, by its place, the index of its question."""
+    unheaded: dict[int, int] = field(default_factory=dict[int, int])
+    """Likewise for each column without a heading that could have written names, read or not."""
+    set_aside: set[int] = field(default_factory=set[int])
+    """The unread columns that the user has left out."""
 
 
 class Headings:
@@ -86,7 +146,7 @@ class Headings:
         for index, row in enumerate(rows[:MAX_HEADER_ROW]):
             by_place = self._read(row.cells)
             headings = {heading for heading in by_place if heading}
-            if not headings:
+            if not headings and not self._has_only_write_ins(row):
                 continue
             score = len(headings) + _count_roles(row, by_place)
             is_under_title = (
@@ -94,6 +154,7 @@ class Headings:
                 and headings == best_headings
                 and score == best_score == 1
                 and not any(cell.isdigit() for cell in row.filled)  # the id "1" is an answer too
+                and not self.may_be_paper(row)
             )
             if score <= best_score and not is_under_title:
                 continue
@@ -102,6 +163,25 @@ class Headings:
                 best_score = score
                 best_headings = headings
         return best_index
+
+    def _has_only_write_ins(self, row: Row) -> bool:
+        """Return whether a row heads the written names of a ballot that lists no candidate."""
+        lists_nobody = not any(question.choices for question in self._questions)
+        return lists_nobody and any(title in _WRITE_IN for title in row.cells)
+
+    def may_be_paper(self, header: Row) -> bool:
+        """Return whether a header could be a paper too, as with the id "1" or a choice's name."""
+        if "".join(header.cells).isdigit():
+            return True
+        for title, heading in zip(header.cells, self._read(header.cells), strict=True):
+            has_names = heading is not None and heading.shape != "choices"
+            if has_names and self.names_choice(title):
+                return True
+        return False
+
+    def names_choice(self, cell: str) -> bool:
+        """Return whether a cell has nothing but names from one of the questions."""
+        return any(typed.named_choices(question, cell) for question in self._questions)
 
     def _is_paper(self, headings: set[_Heading], below: Sequence[Row], header_score: int) -> bool:
         """Return whether a row of choices' names, under a possible header, is a paper."""
@@ -120,48 +200,60 @@ class Headings:
             typed.named_choices(self._questions[index], cell) for index in named for cell in cells
         )
 
-    def columns(self, header: Row, rows: Sequence[Row]) -> Columns:
-        """Return what the columns hold. Raises LocalError."""
+    def columns(self, header: Row, rows: Sequence[Row], options: SheetOptions) -> Columns:
+        """Return what the columns hold. Raises LocalError and UnknownColumnError."""
         cells_at = _distinct_cells(rows)
         width = max(cells_at, default=0) + 1
         titles = header.cells + [""] * (width - len(header.cells))
-        columns = Columns()
+        columns = _named_by_user(titles, cells_at, options)
+        decided = {*columns.unread, *columns.roles.values()}
+        titles = ["" if place in decided else title for place, title in enumerate(titles)]
         columns.written = self._find_written(titles)
-        other_titles = {
-            place: title for place, title in enumerate(titles) if place not in columns.written
-        }
-        headings = self._read([other_titles.get(place, "") for place in range(len(titles))])
-        for place, title in other_titles.items():
+        headings = self._read(
+            ["" if place in columns.written else title for place, title in enumerate(titles)]
+        )
+        last_read = None  # the nearest column of an answer, with only unheaded ones after it
+        for place, title in enumerate(titles):
             cells = cells_at[place]
-            left = headings[place - 1] if place else None
-            role = _role(title, cells)
-            if not role and self._has_cumulative and title in _SUM_OF_VOTES:
-                role = "unread"
-            if not title:
-                headings[place] = self._read_untitled(place, cells, left)
-                if cells and not headings[place]:
+            if headings[place] or place in columns.written:
+                last_read = place
+            elif place in decided:
+                last_read = None
+            elif title:
+                role = self._role_beside_answers(title, cells)
+                if not role:
+                    raise UnknownColumnError(header.line, place, title)
+                if role == "unread":
+                    self._check_unread(place, cells, headings[place - 1] if place else None)
+                _add_role(columns, role, place, title)
+                last_read = None
+            elif cells:
+                unheaded = _Unheaded(place, cells, last_read, options.unheaded == "answers")
+                if self._continue_answer(unheaded, headings, columns):
+                    last_read = place
+                else:
+                    self._check_unheaded(place, cells)
                     columns.unread.append(place)
-            elif headings[place]:
-                continue
-            elif not role:
-                raise LocalError(
-                    f"the column {excerpt(title)} is no question or choice; rename or delete it"
-                )
-            elif role == "unread":
-                self._check_unread(place, cells, left)
-                columns.unread.append(place)
-            elif role in columns.roles:
-                raise LocalError(f"the column {excerpt(title)} is there twice")
-            else:
-                columns.roles[role] = place
         for index, question in enumerate(self._questions):
             of_question = {
                 place: heading
                 for place, heading in enumerate(headings)
                 if heading and heading.question == index
             }
-            columns.answers.append(_answer_columns(question, of_question))
+            has_written = index in columns.written.values()
+            columns.answers.append(_answer_columns(question, of_question, has_written=has_written))
         return columns
+
+    def _role_beside_answers(self, title: str, cells: set[str]) -> str:
+        role = _role(title, cells)
+        is_sum = not role and self._has_cumulative and title in _SUM_OF_VOTES
+        return "unread" if is_sum else role
+
+    def written_places(self, header: Row) -> Collection[int]:
+        """Return the columns that are headed as those of written names."""
+        with suppress(LocalError):  # `columns` reports it
+            return self._find_written(header.cells).keys()
+        return ()
 
     def _find_written(self, titles: Sequence[str]) -> dict[int, int]:
         """Return `Columns.written`. Raises LocalError if such a column's question is unclear."""
@@ -264,26 +356,52 @@ class Headings:
         if left is None or left.shape == "choices":
             return
         question = self._questions[left.question]
-        texts = (cell for cell in cells if not cell.isdigit())
+        texts = [cell for cell in cells if not cell.isdigit()]
         if question.max > 1 and any(typed.named_choices(question, text) for text in texts):
             raise LocalError(
                 f"column {place + 1} names a choice, but is not read; put quotes around a list of "
                 "choices, or delete the column"
             )
+        if any(_has_written_name(question, text) for text in texts):
+            raise LocalError(
+                f"column {place + 1} has a written name, but is not read; move the name to its "
+                "answer, or delete the column"
+            )
 
-    def _read_untitled(self, place: int, cells: set[str], left: _Heading | None) -> _Heading | None:
-        """Return the question whose names go on in a column without a heading, if any."""
-        if left and left.shape != "choices":
-            question = self._questions[left.question]
-            if any(_is_meant_as_choice(question, cell) for cell in cells):
-                return _Heading(left.question, "names", left.position + 1)
+    def _continue_answer(
+        self, unheaded: _Unheaded, headings: list[_Heading | None], columns: Columns
+    ) -> bool:
+        """Add a column to the answer on its left if it continues that, and return whether so."""
+        place, cells, left_place, has_answers = unheaded
+        if left_place is None:
+            return False
+        left = headings[left_place]
+        index = left.question if left else columns.written[left_place]
+        question = self._questions[index]
+        if question.write_ins:
+            columns.unheaded[place] = index
+        continues = has_answers or any(_has_written_name(question, cell) for cell in cells)
+        if left is None or left.shape == "choices":
+            if continues and question.write_ins:
+                columns.written[place] = index
+            return place in columns.written
+
+        skips_rank = question.kind == "ranking" and left_place < place - 1
+        continues = continues or any(_is_meant_as_choice(question, cell) for cell in cells)
+        if skips_rank or not continues or not typed.takes_names(question):
+            return False
+        headings[place] = _Heading(index, "names", left.position + 1)
+        return True
+
+    def _check_unheaded(self, place: int, cells: set[str]) -> None:
+        """Raise LocalError if a column that continues no answer seems to have answers."""
         numbers_the_rows = place == 0 and all(cell.removesuffix(".").isdigit() for cell in cells)
         if not numbers_the_rows and self._has_answers(cells):
             raise LocalError(
                 f"column {place + 1} has answers, but no heading: a row has more cells than the "
-                "header names. Name or delete the column, or put quotes around a list of choices"
+                "header names. Name the column, put quotes around a list of choices, or leave it "
+                "out with --unheaded ignore"
             )
-        return None
 
     def _has_answers(self, cells: set[str]) -> bool:
         """Return whether some cell has a number, a mark or a choice's name."""
@@ -291,14 +409,52 @@ class Headings:
             reader = CellReader(question)
             for cell in cells:
                 is_number = any(map(str.isdigit, cell)) and not any(map(str.isalpha, cell))
-                if is_number or reader[cell] or typed.named_choices(question, cell):
+                has_name = typed.named_choices(question, cell) or _has_written_name(question, cell)
+                if is_number or reader[cell] or has_name:
                     return True
         return False
 
 
-def takes_names(question: Question) -> bool:
-    """Return whether a list of names can be an answer."""
-    return question.kind != "scoring" or question.counting_method.cumulative
+def column_title(header: Row, place: int) -> str:
+    """Return a column's heading, or `column 3` if it has none."""
+    return header.text([place]) or f"column {place + 1}"
+
+
+def _named_by_user(
+    titles: Sequence[str], cells_at: Mapping[int, set[str]], options: SheetOptions
+) -> Columns:
+    """Return the columns that the options decide. Raises LocalError."""
+    columns = Columns()
+    for name in options.ignore:
+        columns.set_aside.update(_places_named(titles, name, "--ignore"))
+    if options.weight:
+        columns.roles["weight"] = _places_named(titles, options.weight, "--weight")[0]
+    if options.unheaded == "ignore":
+        filled = [place for place, title in enumerate(titles) if not title and cells_at.get(place)]
+        columns.set_aside.update(filled)
+    columns.set_aside -= set(columns.roles.values())
+    columns.unread = sorted(columns.set_aside)
+    return columns
+
+
+def _places_named(titles: Sequence[str], name: str, option: str) -> list[int]:
+    """Return the columns with a heading, or the one with a number. Raises LocalError."""
+    places = [place for place, title in enumerate(titles) if title and fold(title) == fold(name)]
+    number = re.fullmatch("(?:#|column )([1-9][0-9]{0,5})", fold(name))
+    if not places and number and int(number[1]) <= len(titles):
+        places = [int(number[1]) - 1]
+    if not places:
+        raise LocalError(f"there is no column {excerpt(name)}; check {option}")
+    return places
+
+
+def _add_role(columns: Columns, role: str, place: int, title: str) -> None:
+    if role == "unread":
+        columns.unread.append(place)
+    elif role in columns.roles:
+        raise LocalError(f"the column {excerpt(title)} is there twice")
+    else:
+        columns.roles[role] = place
 
 
 def _known_headings(questions: Sequence[Question]) -> dict[str, _Heading]:
@@ -370,9 +526,14 @@ def _role(title: str, cells: Collection[str] = ()) -> str:
     return "unread" if is_bookkeeping(title) else ""
 
 
+def _has_written_name(question: Question, cell: str) -> bool:
+    """Return whether a cell begins with a written name, as in `+ Zoe Park`."""
+    return question.write_ins and cell.startswith("+") and any(map(str.isalpha, cell))
+
+
 def _is_meant_as_choice(question: Question, cell: str) -> bool:
     """Return whether a cell is a choice's name or, where a paper has several, nearly one."""
-    if typed.named_choice(question, cell) is not None:
+    if typed.named_choices(question, cell):
         return True
     if question.max <= 1:
         return False
@@ -382,7 +543,9 @@ def _is_meant_as_choice(question: Question, cell: str) -> bool:
     return bool(get_close_matches(fold(cell), names_and_parts, cutoff=_MIN_SIMILARITY))
 
 
-def _answer_columns(question: Question, headings: dict[int, _Heading]) -> Answer:
+def _answer_columns(
+    question: Question, headings: dict[int, _Heading], *, has_written: bool
+) -> Answer:
     """Return a question's columns from its headings by place. Raises LocalError if any lacks."""
     shapes = {heading.shape for heading in headings.values()}
     places = sorted(headings, key=lambda place: (headings[place].position, place))
@@ -390,11 +553,13 @@ def _answer_columns(question: Question, headings: dict[int, _Heading]) -> Answer
     if shapes == {"cell"} and len(places) == 1:
         return Answer("cell", places)
     has_crosses = question.kind == "choosing" or question.counting_method.cumulative
-    if shapes == {"cell"} and has_crosses:  # the same heading for each cross
+    if "cell" in shapes and "choices" not in shapes and has_crosses:  # a cell for each cross
         return Answer("names", places)
+    if not headings and not question.choices and has_written:
+        return Answer("choices", [])
     if shapes == {"choices"} and positions == list(range(len(question.choices))):
         return Answer("choices", places)
-    are_ranks = "names" in shapes and "choices" not in shapes and takes_names(question)
+    are_ranks = "names" in shapes and "choices" not in shapes and typed.takes_names(question)
     if are_ranks and positions == list(range(len(positions))):
         return Answer("names", places)
     raise LocalError(

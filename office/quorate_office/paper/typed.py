@@ -8,13 +8,19 @@
 | cumulative | likewise. Each `x` is one vote: `xx - 1` |
 
 Yes, no and abstain are also the ballot's own words, or a letter that fits only one of them.
-Each written name follows a plus sign, after any numbers: `1 + Zoe Park`.
+Names may stand for the numbers: `Ann; Cy`, `Ann > Ben = Cy`, or once for each cumulative vote.
+Each written name follows a plus sign, after the listed choices: `1 + Zoe Park`.
 `-` alone is a blank answer, and `/` a spoilt one. No error repeats an answer.
+
+A sheet's cells have the same grammar. The functions that read return an answer as it is marked,
+which may break the question's rules: it may have a choice twice, or an empty rank for a skipped
+one. `checked` then applies the rules.
 """
 
 import re
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
+from functools import partial
 from typing import Literal, cast
 
 from quorate_client.errors import LocalError, local_error
@@ -33,6 +39,7 @@ from quorate_counting.written_names import (
     tidy_name,
     with_written,
 )
+from quorate_office.paper import name_lists
 from quorate_office.paper.poll import Poll
 from quorate_office.roll.shares.reading import find_weight
 from quorate_proto.signing.encoding import to_json
@@ -45,6 +52,7 @@ _NUMBER = re.compile(r"[0-9]{1,9}")
 _NUMBERS = re.compile(r"[0-9,;\s]*")
 _MAX_ANSWER_WORDS = 4
 _MAX_LISTED_WEIGHTS = 20
+_MAX_PLUS_SIGNS_IN_LIST = 20
 _COMPARED_LETTERS = 4
 _NO_SCORE = -1
 _NO_PLACE = 0
@@ -79,39 +87,32 @@ def is_spoilt(text: str) -> bool:
     return text in _SPOILT
 
 
+def takes_names(question: Question) -> bool:
+    """Return whether a list of names can be an answer."""
+    return question.kind != "scoring" or question.counting_method.cumulative
+
+
 def read_answer(question: Question, text: str, withdrawn: Collection[int] = ()) -> Given:
     """Return the answer that a teller has typed. Raises LocalError."""
-    if question.write_ins:
-        listed_text, names = _split_written(text[:MAX_TYPED_CHARS])
-        if names:
-            chosen = _read_listed(question, listed_text)
-            return with_names(question, chosen, names, withdrawn)
-    word = fold(as_sign(question, text[:MAX_TYPED_CHARS]))
-    if is_spoilt(word):
-        return SPOILT
-    parts = _split_entries(question, word)
-    if not parts:
-        raise local_error(
-            "type the answer, or - for blank, or / for spoilt", code="paper-no-answer"
-        )
-    has_digits = any(map(str.isdigit, word))
-    is_worded_motion = question.counting_method.is_motion and any(map(str.isalpha, word))
-    if question.kind == "choosing" and (is_worded_motion or not has_digits):
-        choice = named_choice(question, word)
-        if choice is not None:
-            return checked(question, (choice,), withdrawn)
-    if is_blank(word) and named_grade(question, word) is None:
-        return checked(question, (), withdrawn)
-    if question.kind == "choosing":
-        return checked(question, _read_choices(question, parts), withdrawn)
-    return read_boxes(question, parts, withdrawn)
+    listed_text, names = split_written(question, text[:MAX_TYPED_CHARS])
+    marks = () if names and not listed_text.strip() else read_listed(question, listed_text)
+    if names:
+        marks = combined(question, [marks, read_written(question, names)])
+    return SPOILT if marks == SPOILT else checked(question, marks, withdrawn)
 
 
-def _split_written(text: str) -> tuple[str, list[str]]:
-    """Return the part of a typed answer that has the crosses, and the written names."""
-    listed_text, *parts = text.split("+")
+def split_written(question: Question, text: str) -> tuple[str, list[str]]:
+    """Return the part of a typed answer that has the listed choices, and the written names."""
+    if not question.write_ins or named_choices(question, text):
+        return text, []
+    parts = text.split("+")
+    listed_count = 1
+    for count in range(2, min(len(parts), _MAX_PLUS_SIGNS_IN_LIST)):
+        if named_choices(question, "+".join(parts[:count])):  # as in `Ann + Ben + Zoe`
+            listed_count = count
+    listed_text = "+".join(parts[:listed_count])
     names: list[str] = []
-    for part in parts:
+    for part in parts[listed_count:]:
         if _NUMBERS.fullmatch(part):  # tellers also put plus signs between crosses
             listed_text += f" {part}"
         else:
@@ -119,28 +120,81 @@ def _split_written(text: str) -> tuple[str, list[str]]:
     return listed_text, names
 
 
-def _read_listed(question: Question, text: str) -> tuple[int, ...]:
-    """Return the listed choices that are typed before written names."""
-    word = fold(text)
-    return () if is_blank(word) else _read_choices(question, _split_entries(question, word))
-
-
-def with_names(
-    question: Question, chosen: Sequence[int], names: Sequence[str], withdrawn: Collection[int]
-) -> Answer:
-    """Return the answer with these crosses and written names. Raises LocalError."""
-    answer = with_written(chosen, names)
-    _, written = split_answer(answer)
-    if any(map(check_name, written)):
-        problem = f"a written name may have at most {MAX_WRITTEN_BYTES} bytes; shorten it"
-        raise local_error(problem, code="paper-name-long", most=MAX_WRITTEN_BYTES)
-    if len(written) > question.max_write_ins:
-        problem = (
-            f"this paper has more written names than the limit of {question.max_write_ins}; "
-            "correct it, or type / for spoilt"
+def read_listed(question: Question, text: str) -> Given:
+    """Return the marks in a text without written names. Raises LocalError."""
+    if has_words(question, text) and (named := read_names(question, text)):
+        return named
+    word = fold(as_sign(question, text))
+    is_grade = named_grade(question, word) is not None
+    if is_spoilt(word) and not is_grade:
+        return SPOILT
+    parts = _split_entries(question, word)
+    if not parts:
+        raise local_error(
+            "type the answer, or - for blank, or / for spoilt", code="paper-no-answer"
         )
-        raise local_error(problem, code="paper-too-many-names", most=question.max_write_ins)
-    return checked(question, answer, withdrawn)
+    if question.kind == "choosing" and not any(map(str.isdigit, word)):
+        choice = named_choice(question, word)
+        if choice is not None:
+            return (choice,)
+    if is_blank(word) and not is_grade:
+        return ()
+    if question.kind == "choosing":
+        return _read_choices(question, parts)
+    return read_boxes(question, parts)
+
+
+def has_words(question: Question, text: str) -> bool:
+    """Return whether a text has letters, other than the crosses of cumulative votes."""
+    letters = fold(text).replace("x", "") if question.counting_method.cumulative else text
+    return any(map(str.isalpha, letters))
+
+
+def read_names(question: Question, text: str) -> Answer:
+    """Return the marks of a list of names, or none if it is no such list. Raises LocalError."""
+    readings = named_choices(question, text) if takes_names(question) else []
+    if not readings:
+        return ()
+    most = most_on_paper(question)
+    fitting = [ranks for ranks in readings if name_lists.count_names(ranks) <= most]
+    if len({from_ranks(question, ranks) for ranks in fitting}) > 1:
+        problem = "these names can be read in two ways; type the numbers instead"
+        raise local_error(problem, code="paper-names-unclear")
+    return from_ranks(question, (fitting or readings)[0])
+
+
+def from_ranks(question: Question, ranks: name_lists.Ranks) -> Answer:
+    """Return the marks of a list of names. Cumulative votes name a choice once for each vote."""
+    if question.kind == "ranking":
+        return ranks
+    choices = sorted(choice for rank in ranks for choice in rank)
+    if question.counting_method.cumulative:
+        return tuple(choices.count(choice) for choice in range(len(question.choices)))
+    return tuple(choices)
+
+
+def read_written(question: Question, texts: Sequence[str]) -> Answer:
+    """Return the marks of an answer that has only these written names. Raises LocalError."""
+    return with_written((), texts) if question.write_ins else ()
+
+
+def combined(question: Question, parts: Sequence[Given]) -> Given:
+    """Return the marks of an answer that was read in parts. A blank part skips a rank."""
+    answers = [part for part in parts if part != SPOILT]
+    if len(answers) < len(parts):
+        return SPOILT
+    if question.kind == "ranking":
+        while answers and not answers[-1]:
+            answers.pop()
+        ranks: list[tuple[int, ...]] = []
+        for answer in answers:
+            ranks += cast("name_lists.Ranks", answer) or [()]
+        return tuple(ranks)
+    if question.counting_method.cumulative:
+        boxes = [split_answer(answer)[0] for answer in answers if answer]
+        return tuple(map(sum, zip(*boxes, strict=True)))
+    entries = [entry for answer in answers for entry in answer]
+    return with_written(*split_answer(entries))
 
 
 def _split_entries(question: Question, text: str) -> list[str]:
@@ -177,7 +231,7 @@ def unclear_answer(question: Question) -> LocalError:
     )
 
 
-def read_boxes(question: Question, boxes: Sequence[str], withdrawn: Collection[int]) -> Answer:
+def read_boxes(question: Question, boxes: Sequence[str]) -> Answer:
     """Return the ranking or the scores with this text in each choice's box. Raises LocalError."""
     if len(boxes) != len(question.choices):
         text = (
@@ -187,12 +241,12 @@ def read_boxes(question: Question, boxes: Sequence[str], withdrawn: Collection[i
         raise local_error(text, code="paper-boxes", count=len(question.choices))
     if question.counting_method.cumulative:
         votes = tuple(_read_votes(box) for box in boxes)
-        return checked(question, votes if any(votes) else (), withdrawn)
+        return votes if any(votes) else ()
     if question.kind == "scoring":
         scores = tuple(_read_score(question, box) for box in boxes)
         is_empty = all(score == _NO_SCORE for score in scores)
-        return checked(question, () if is_empty else scores, withdrawn)
-    return checked(question, _read_ranking(boxes), withdrawn)
+        return () if is_empty else scores
+    return _read_ranking(boxes)
 
 
 def _read_ranking(boxes: Sequence[str]) -> tuple[tuple[int, ...], ...]:
@@ -202,8 +256,7 @@ def _read_ranking(boxes: Sequence[str]) -> tuple[tuple[int, ...], ...]:
     for place in sorted(set(places) - {_NO_PLACE}):
         ranked_choices = sum(len(rank) for rank in ranks)
         if place not in {len(ranks) + 1, ranked_choices + 1}:  # after two firsts comes 2 or 3
-            problem = "the ranking skips a number; correct it, or type / for spoilt"
-            raise local_error(problem, code="paper-rank-gap")
+            ranks += [()] * max(1, place - 1 - ranked_choices - ranks.count(()))
         ranks.append(tuple(choice for choice, given in enumerate(places) if given == place))
     return tuple(ranks)
 
@@ -216,6 +269,7 @@ def checked(question: Question, answer: Answer, withdrawn: Collection[int]) -> A
     """
     if not check(question, answer):  # `check` returns the problem, if there is one
         return answer
+    _check_marks(question, answer)
     printed = offered(question, withdrawn)
     if not check(printed, answer):
         completed = complete(question, answer, withdrawn)
@@ -234,6 +288,29 @@ def checked(question: Question, answer: Answer, withdrawn: Collection[int]) -> A
         raise local_error(problem, code="paper-one-choice")
     text = f"{printed.min} to {printed.max} choices are allowed; correct it, or type / for spoilt"
     raise local_error(text, code="paper-choices", least=printed.min, most=printed.max)
+
+
+def _check_marks(question: Question, answer: Answer) -> None:
+    """Raise LocalError for a skipped rank, a repeated choice, or written names beyond a limit."""
+    choices, written = split_answer(answer)
+    if question.kind == "ranking":
+        ranks = cast("name_lists.Ranks", answer)
+        if () in ranks:
+            problem = "the ranking skips a number; correct it, or type / for spoilt"
+            raise local_error(problem, code="paper-rank-gap")
+        choices = tuple(choice for rank in ranks for choice in rank)
+    if question.kind != "scoring" and len(set(choices)) < len(choices):
+        problem = "a name is there twice; correct it, or type / for spoilt"
+        raise local_error(problem, code="paper-name-twice")
+    if any(map(check_name, written)):
+        problem = f"a written name may have at most {MAX_WRITTEN_BYTES} bytes; shorten it"
+        raise local_error(problem, code="paper-name-long", most=MAX_WRITTEN_BYTES)
+    if len(written) > question.max_write_ins:
+        problem = (
+            f"this paper has more written names than the limit of {question.max_write_ins}; "
+            "correct it, or type / for spoilt"
+        )
+        raise local_error(problem, code="paper-too-many-names", most=question.max_write_ins)
 
 
 def _check_vote_limits(question: Question, scores: Sequence[int]) -> None:
@@ -336,33 +413,17 @@ def named_choice(question: Question, text: str) -> int | None:
     return find_tellers_choice(question, text)
 
 
-def named_choices(question: Question, text: str) -> list[list[int]]:
-    """Return the choices that a text names, by rank. It is empty unless all are on the ballot."""
-    for spelling in (text, plain_digits(text)):
-        choice = named_choice(question, spelling)
-        if choice is not None:
-            return [[choice]]
-    for separators in ("[;>|\n]", "[;>|\n,]"):  # commas last, since a name may have one
-        ranks = _named_ranks(question, re.split(separators, text))
-        if ranks is not None:
-            return ranks
-    return []
-
-
-def _named_ranks(question: Question, parts: Sequence[str]) -> list[list[int]] | None:
-    """Return the choices in each part, such as `Ann = Ben`. None if any name is unknown."""
-    ranks: list[list[int]] = []
-    for part in parts:
-        if not part.strip():
-            continue
-        rank: list[int] = []
-        for name in part.split("="):
-            choice = named_choice(question, name.strip())
-            if choice is None:
-                return None
-            rank.append(choice)
-        ranks.append(rank)
-    return ranks
+def named_choices(question: Question, text: str) -> list[name_lists.Ranks]:
+    """Return the ways to read a text as a list of names from the ballot. There may be none."""
+    find = partial(named_choice, question)
+    is_written = question.write_ins and text.lstrip().startswith("+")
+    readings = name_lists.readings(text, question.choices, find, splits_at_plus=False)
+    if not readings and not is_written and "+" in text and question.kind != "ranking":
+        readings = name_lists.readings(text, question.choices, find, splits_at_plus=True)
+    number = plain_digits(text)  # a spreadsheet may show the name 3 as 3.0
+    if number.isdigit() and number != text and (choice := find(number)) is not None:
+        readings.insert(0, ((choice,),))
+    return readings
 
 
 def total_label(question: Question, text: str) -> str:
@@ -476,7 +537,8 @@ def _written_answers(poll: Poll, written: Sequence[tuple[str, int]]) -> list[Ans
     for name, papers in written:
         if not tidy_name(name):
             raise local_error("a written name is empty", code="paper-name-empty")
-        answers += [with_names(question, (), [name], poll.withdrawn(question.id))] * papers
+        answer = checked(question, with_written((), [name]), poll.withdrawn(question.id))
+        answers += [answer] * papers
     return answers
 
 

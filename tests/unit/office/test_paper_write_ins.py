@@ -99,7 +99,7 @@ def test_each_column_of_written_names_belongs_to_the_question_that_it_names():
 @pytest.mark.parametrize(
     ("questions", "content", "problem"),
     [
-        ([CHAIR], "chair\nBenn\n", "line 2: .* put a written name into a column Write-in"),
+        ([CHAIR], "chair\nBenn\n", r"line 2: .* put \+ before a written name"),
         ([CHAIR], "Ann,Ben,Cy,Write-in\n,,,x\n", "line 2: .* should have one name"),
         ([CHAIR], "Ann,Ben,Cy,Write-in\nx,,,Zoe\n", "line 2: chair: only one choice"),
         ([CHAIR, BOARD], "chair,board,Write-in\n,1 2,Zoe\n", "must name a question"),
