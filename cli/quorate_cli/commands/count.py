@@ -27,8 +27,10 @@ from quorate_cli.options.count_input import (
     UnreadableOption,
     WeightOption,
 )
-from quorate_cli.options.count_rules import usage_error, with_rules
+from quorate_cli.options.count_rules import Given, usage_error, with_rules
+from quorate_cli.options.unheaded import UnheadedOption
 from quorate_cli.output import console
+from quorate_cli.output.count_readings import declaring_command, reading_lines
 from quorate_cli.output.results import CountTable
 from quorate_client import LocalError
 from quorate_client.files.io import write_file
@@ -153,7 +155,7 @@ BltOption = Annotated[
 
 @with_rules
 def count(  # noqa: PLR0913 - one argument per option
-    rules: CountRules,
+    given: Given,
     files: FilesArgument,
     *,
     method: MethodOption,
@@ -174,6 +176,7 @@ def count(  # noqa: PLR0913 - one argument per option
     decimal_mark: DecimalMarkOption = None,
     weight: WeightOption = "",
     columns: ColumnsOption = None,
+    unheaded: UnheadedOption = None,
     best: BestOption = None,
     no_opinion: NoOpinionOption = False,
     overvote: OvervoteOption = None,
@@ -196,6 +199,7 @@ def count(  # noqa: PLR0913 - one argument per option
 
     Example: quorate count fee.csv --method motion --majority "at least 2/3" --quorum 20
     """
+    rules = given.rules
     grade_names = tuple(grade.strip() for grade in grades.split(",") if grade.strip())
     try:
         count_options = CountOptions(method, seats, top, grade_names, ties)
@@ -213,6 +217,7 @@ def count(  # noqa: PLR0913 - one argument per option
         empty=tuple(empty or ()),
         weight=weight,
         columns=columns,
+        unheaded=unheaded,
         best=best,
         no_opinion=no_opinion,
         overvote=overvote,
@@ -235,9 +240,10 @@ def count(  # noqa: PLR0913 - one argument per option
             continue
         counted += 1
         prefix = "" if is_single_file else f"{file}: "
-        _print_reading_notes(file, ballots, as_json=as_json)
+        command = declaring_command(file, ballots, given.options)
+        _print_reading_notes(file, ballots, command, as_json=as_json)
         if as_json:
-            console.print_text(report_line(str(file), ballots, result).decode())
+            console.print_text(report_line(str(file), ballots, result, command).decode())
         elif is_single_file or rounds:
             _print_full_count(ballots, result, prefix)
         else:
@@ -324,10 +330,11 @@ def _read_file(file: Path) -> bytes:
         raise BallotFileError(LineError(0, error.strerror or str(error))) from error
 
 
-def _print_reading_notes(file: Path, ballots: BallotSet, *, as_json: bool) -> None:
+def _print_reading_notes(file: Path, ballots: BallotSet, command: str, *, as_json: bool) -> None:
     if not as_json:
         for note in ballots.notes:
             console.print_note(f"note: {file}: {note}")
+        console.print_note(*reading_lines(file, ballots, command))
     for warning in ballots.warnings:
         console.warn(f"{file}: {warning}")
 

@@ -4,7 +4,7 @@ import functools
 import re
 from collections.abc import Callable, Sequence
 from types import SimpleNamespace
-from typing import Annotated, Any, Concatenate, Literal, ParamSpec
+from typing import Annotated, Any, Concatenate, Literal, NamedTuple, ParamSpec
 
 import typer
 
@@ -104,16 +104,40 @@ _OPTIONS: dict[str, object] = {
 }
 
 
-def with_rules(command: Callable[Concatenate[CountRules, P], None]) -> Callable[..., None]:
+class Given(NamedTuple):
+    """The rules on a command line, and the words of all its options, by their flag."""
+
+    rules: CountRules
+    options: dict[str, list[str]]
+
+
+def with_rules(command: Callable[Concatenate[Given, P], None]) -> Callable[..., None]:
     """Give a command these options, which it receives as its first argument."""
 
     @functools.wraps(command)
-    def wrapper(ctx: typer.Context, *args: P.args, **kwargs: P.kwargs) -> None:  # noqa: ARG001
+    def wrapper(ctx: typer.Context, *args: P.args, **kwargs: P.kwargs) -> None:
         rule_options = {name: kwargs.pop(name) for name in _OPTIONS}
-        command(_parse_rules(rule_options), *args, **kwargs)
+        command(Given(_parse_rules(rule_options), _given_options(ctx)), *args, **kwargs)
 
     defaults = SimpleNamespace(**dict.fromkeys(_OPTIONS))
     return add_options(wrapper, _OPTIONS, defaults)
+
+
+def _given_options(ctx: typer.Context) -> dict[str, list[str]]:
+    """Return the words that would repeat each option of the command line."""
+    options = dict[str, list[str]]()
+    for parameter in ctx.command.params:
+        flag = parameter.opts[0]
+        source = ctx.get_parameter_source(parameter.name or "")
+        if not flag.startswith("--") or source is None or source.name != "COMMANDLINE":
+            continue
+        value = ctx.params.get(parameter.name or "")
+        if isinstance(value, bool):
+            options[flag] = [flag]
+        else:
+            values = value if isinstance(value, list | tuple) else [value]
+            options[flag] = [word for single in values for word in (flag, str(single))]
+    return options
 
 
 def usage_error(error: QuestionError) -> typer.BadParameter:

@@ -4,6 +4,7 @@ The format is detected from the content, not from the file's name: councils publ
 `.csv`. Each reader returns a `FileContent`, which this module fits to the counting method.
 """
 
+from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace
 
@@ -16,6 +17,7 @@ from quorate_counting.formats.debian import looks_like_tally_sheet, read_tally_s
 from quorate_counting.formats.model import (
     VOID,
     WHOLE_FILE,
+    BallotFileError,
     BallotSet,
     Candidate,
     CountOptions,
@@ -29,6 +31,7 @@ from quorate_counting.formats.sheet import read_sheets
 from quorate_counting.formats.sheet_lists import is_one_column
 from quorate_counting.formats.table import Table, read_tables
 from quorate_counting.formats.text import InputError, as_utf8
+from quorate_counting.formats.unheaded import UnheadedColumnError
 from quorate_counting.formats.vote_limits import apply_vote_limits, has_vote_limits
 from quorate_counting.formats.workbook import is_workbook
 from quorate_counting.questions import MOTION_CHOICES, Question
@@ -43,6 +46,7 @@ _SHEET_OPTIONS = (
     "columns",
     "decimal_mark",
     "empty",
+    "unheaded",
 )
 """The fields of `ReadOptions` that only a table can use."""
 
@@ -60,7 +64,48 @@ def read(
     """
     if len(data) > MAX_BYTES:
         raise refusal(WHOLE_FILE, f"it is larger than {MAX_BYTES // 1024**2} MiB")
-    read_options = how or ReadOptions()
+
+    def read_once(read_options: ReadOptions) -> BallotSet:
+        content = _read_content(data, options, encoding, read_options)
+        return _fit_to_method(content, options, read_options)
+
+    return read_every_way(read_once, how or ReadOptions())
+
+
+def read_every_way(
+    read_once: Callable[[ReadOptions], BallotSet], read_options: ReadOptions
+) -> BallotSet:
+    """Return a file's ballots, with its other readings where the options leave a doubt.
+
+    `CountRules.count` counts all of them, and refuses the file if their outcomes differ.
+    """
+    ballots = read_once(read_options)
+    warnings = list(ballots.warnings)
+    if ballots.ambiguous_weight:
+        warnings.append(
+            f"the point in a weight such as {ballots.ambiguous_weight} is read as a decimal point; "
+            "if it marks thousands, add --decimal-mark comma"
+        )
+        as_thousands = read_once(replace(read_options, decimal_mark="comma"))
+        ballots = replace(ballots, as_thousands=as_thousands)
+    if ballots.unheaded and not read_options.unheaded:
+        try:
+            with_unheaded = read_once(replace(read_options, unheaded="answers"))
+        except BallotFileError:
+            raise UnheadedColumnError(*ballots.unheaded) from None
+        titles = listing(f"column {place + 1}" for place in ballots.unheaded.places)
+        warnings.append(
+            f"not counted, for lack of a heading: {titles}; if they continue the answer, the "
+            "outcome is the same, but the figures need --unheaded answers"
+        )
+        ballots = replace(ballots, with_unheaded=with_unheaded)
+    return replace(ballots, warnings=tuple(warnings))
+
+
+def _read_content(
+    data: bytes, options: CountOptions, encoding: str | None, read_options: ReadOptions
+) -> FileContent:
+    """Return what a file of any format holds. Raises BallotFileError."""
     try:
         if is_workbook(data):
             tables = read_tables(data, sheet=read_options.sheet, leading_zeros=False)
@@ -76,17 +121,7 @@ def read(
                 )
     except InputError as error:
         raise refusal(error.line, str(error)) from None
-    if not content.ambiguous_weight:
-        return _fit_to_method(content, options, read_options)
-
-    content.warnings.append(
-        f"the point in a weight such as {content.ambiguous_weight} is read as a decimal point; "
-        "if it marks thousands, add --decimal-mark comma"
-    )
-    # Read the file again, with the point marking thousands. `CountRules.count` counts both
-    # readings, and refuses the file if their outcomes differ.
-    as_thousands = read(data, options, encoding, replace(read_options, decimal_mark="comma"))
-    return replace(_fit_to_method(content, options, read_options), as_thousands=as_thousands)
+    return content
 
 
 def _read_text(utf8: bytes, options: CountOptions, read_options: ReadOptions) -> FileContent:
@@ -164,6 +199,11 @@ def _fit_to_method(
         warnings=tuple(content.warnings),
         notes=tuple(content.notes),
         void=void,
+        ambiguous_weight=content.ambiguous_weight,
+        unheaded=content.unheaded,
+        readings=content.readings,
+        guessed_names=content.guessed_names,
+        has_points=content.has_points,
     )
 
 

@@ -19,6 +19,7 @@ from quorate_counting.answer_words import check_answer_order
 from quorate_counting.answers import Profile
 from quorate_counting.counter import count
 from quorate_counting.decision import Context, has_rules
+from quorate_counting.formats.readings import Reading
 from quorate_counting.questions import DEFAULT_TOP, MAX_SEATS, YES_NO_GRADES, Question
 from quorate_counting.registry import Kind, find_method
 from quorate_counting.result import Result
@@ -131,6 +132,7 @@ class ReadOptions:
         unreadable: for a ballot with a cell that has no meaning: void it, or refuse the file.
         decimal_mark: in a table's weights. The other sign then marks thousands.
         empty: the texts that stand for an empty cell, such as `*`.
+        unheaded: whether filled columns without a heading continue the answer to their left.
     """
 
     sheet: str = ""
@@ -147,6 +149,7 @@ class ReadOptions:
     unreadable: Literal["void", "refuse"] | None = None
     decimal_mark: Literal["point", "comma"] | None = None
     empty: tuple[str, ...] = ()
+    unheaded: Literal["answers", "ignore"] | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -156,6 +159,13 @@ class Candidate:
     name: str
     party: str = ""
     withdrawn: bool = False
+
+
+class UnheadedColumns(NamedTuple):
+    """Columns without a heading that may hold votes: the header's line, and their indexes."""
+
+    line: int
+    places: tuple[int, ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -168,8 +178,15 @@ class BallotSet:
         warnings: what the user should check.
         notes: how the file was read.
         void: the spoilt ballots, in the units of `profile`.
+        ambiguous_weight: a weight whose decimal point could also mark thousands, or "".
         as_thousands: the same file with a weight such as 1.200 read as 1200, and not as 1.2. It is
             None unless the weights are ambiguous.
+        unheaded: the columns that were left out, although they may continue the answer.
+        with_unheaded: the same file with the votes in those columns, if there are any.
+        readings: how the values of a table were read.
+        guessed_names: the names that a table's reader took for the candidates, each with the
+            number of cells that vote for it. It is empty if the file or the user declares them.
+        has_points: a table's rankings are points, so that the highest number is the best.
     """
 
     title: str
@@ -181,6 +198,12 @@ class BallotSet:
     notes: tuple[str, ...] = ()
     void: int = 0
     as_thousands: "BallotSet | None" = None
+    ambiguous_weight: str = ""
+    unheaded: UnheadedColumns | None = None
+    with_unheaded: "BallotSet | None" = None
+    readings: tuple[Reading, ...] = ()
+    guessed_names: tuple[tuple[str, int], ...] = ()
+    has_points: bool = False
 
     def count(self, lot: bytes, context: Context | None = None) -> Result:
         """Count the ballots. The result's void ballots include the spoilt ones.
@@ -294,7 +317,7 @@ class FileContent:
         lines_by_answer: the numbers of the lines that have each packed answer. Readers fill it only
             if `vote_limits` will name lines.
         no_opinion: the file says that unranked candidates take no part in comparisons.
-        ambiguous_weight: a weight whose decimal point could also mark thousands, or "".
+        ambiguous_weight, unheaded, readings, guessed_names, has_points: as in `BallotSet`.
     """
 
     candidates: tuple[Candidate, ...]
@@ -310,6 +333,10 @@ class FileContent:
     notes: list[str] = field(default_factory=list[str])
     warnings: list[str] = field(default_factory=list[str])
     ambiguous_weight: str = ""
+    unheaded: UnheadedColumns | None = None
+    readings: tuple[Reading, ...] = ()
+    guessed_names: tuple[tuple[str, int], ...] = ()
+    has_points: bool = False
 
 
 def sample_question(kind: Kind, candidates: int) -> Question:
@@ -325,6 +352,12 @@ def is_approval(question: Question) -> bool:
     """Return whether a ballot may choose any number of candidates."""
     method = question.counting_method
     return method.kind == "choosing" and not method.max_is_seats and not method.one_choice
+
+
+def allows_several_names(question: Question) -> bool:
+    """Return whether a ballot for this question can name more than one candidate."""
+    has_several_seats = question.seats > 1 and not question.counting_method.one_choice
+    return question.kind != "choosing" or has_several_seats or is_approval(question)
 
 
 def parse_weight(text: str) -> Weight | None:

@@ -6,11 +6,13 @@ from quorate_counting.formats.model import BallotFileError, BallotSet, Candidate
 from quorate_counting.result import Result
 
 
-def report_line(name: str, ballot_set: BallotSet, result: Result) -> bytes:
+def report_line(
+    name: str, ballot_set: BallotSet, result: Result, declaring_command: str = ""
+) -> bytes:
     """Return the line for the counted file `name`.
 
     `digest` is the SHA-256 of the canonical JSON of `result`. Empty fields are omitted, as is
-    `decimals` if all weights were integers.
+    `decimals` if all weights were integers. `declaring_command` declares the guessed names.
     """
     fields: dict[str, object] = {
         "candidates": [_candidate_as_json(candidate) for candidate in ballot_set.candidates],
@@ -21,7 +23,12 @@ def report_line(name: str, ballot_set: BallotSet, result: Result) -> bytes:
     }
     optional = {
         "decimals": ballot_set.decimals,
+        "declaring_command": declaring_command,
+        "guessed_names": [
+            {"name": guessed, "count": times} for guessed, times in ballot_set.guessed_names
+        ],
         "notes": list(ballot_set.notes),
+        "readings": [reading.as_json() for reading in ballot_set.readings],
         "warnings": list(ballot_set.warnings),
     }
     fields |= {key: value for key, value in optional.items() if value}

@@ -25,6 +25,7 @@ from quorate_counting.formats.model import (
     listing,
     refusal,
 )
+from quorate_counting.formats.unheaded import UnheadedColumnError
 from quorate_counting.questions import MAX_LIST_SEATS, MAX_SEATS, Question, QuestionError
 from quorate_counting.result import Result
 from quorate_counting.rules import Headcount, read_ratio
@@ -83,17 +84,22 @@ class CountRules:
         """Return the ballots with these rules in their question, and their result.
 
         Raises BallotFileError if the rules do not fit the file, or if the outcome depends on
-        how an ambiguous weight is read.
+        how an ambiguous weight or a column without a heading is read.
         """
         counted_ballots, result = self._count(ballots, lot)
+        outcome = _outcome_of(counted_ballots, result)
+        if ballots.unheaded and ballots.with_unheaded:
+            other_outcome = _outcome_of(*self._count(ballots.with_unheaded, lot))
+            if other_outcome != outcome:
+                raise UnheadedColumnError(*ballots.unheaded)
+
         other_reading = ballots.as_thousands
         if other_reading is None:
             return counted_ballots, result
         if 0 < self.entitled < sum(other_reading.profile.values()):
             return counted_ballots, result  # the other reading has more votes than there can be
 
-        _, other_result = self._count(other_reading, lot)
-        if _outcome_of(other_result) != _outcome_of(result):
+        if _outcome_of(*self._count(other_reading, lot)) != outcome:
             raise refusal(
                 WHOLE_FILE,
                 "the outcome depends on whether a weight such as 1.200 means 1.2 or 1200; add "
@@ -189,9 +195,13 @@ class CountRules:
         )
 
 
-def _outcome_of(result: Result) -> object:
+def _outcome_of(ballots: BallotSet, result: Result) -> object:
     """Return a value that is equal for two results exactly if they have the same outcome."""
-    return result.decision, sorted(result.elected), sorted(result.runoff)
+    # Two readings of a sheet may find different candidates, and so number them differently.
+    names = [name.casefold() for name in ballots.question.choices]
+    elected = sorted(names[choice] for choice in result.elected)
+    runoff = sorted(names[choice] for choice in result.runoff)
+    return result.decision, elected, runoff
 
 
 def _find_choice(ballots: BallotSet, name: str) -> int:

@@ -41,6 +41,7 @@ from quorate_counting.formats.model import (
     FileContent,
     LineError,
     ReadOptions,
+    UnheadedColumns,
     Weight,
     WeightedBallots,
     excerpt,
@@ -76,7 +77,13 @@ from quorate_counting.formats.sheet_layout import (
     find_header,
     is_identifier,
 )
-from quorate_counting.formats.sheet_transposed import check_upright, transpose
+from quorate_counting.formats.sheet_readings import list_readings
+from quorate_counting.formats.sheet_transposed import VOTER_HEADING, check_upright, transpose
+from quorate_counting.formats.sheet_unheaded import (
+    find_doubtful,
+    find_unheaded_beside,
+    with_unheaded_answers,
+)
 from quorate_counting.formats.table import (
     MAX_HEADER_ROW,
     Row,
@@ -209,6 +216,38 @@ class _SheetReader:
         if self._read_options.columns == "voters":
             return self._read_transposed()
         width = max(number for number, cell in enumerate(self._header.cells, 1) if cell)
+        if self._read_options.unheaded:
+            return self._read_columns(self._widest_row(), is_upright=is_upright)
+        try:
+            return self._read_columns(width, is_upright=is_upright)
+        except BallotFileError:
+            content = self._read_beside_unheaded(is_upright=is_upright)
+            if content is None:
+                raise
+            return content
+
+    def _widest_row(self) -> int:
+        return max(len(row.cells) for row in (self._header, *self._rows))
+
+    def _read_beside_unheaded(self, *, is_upright: bool) -> FileContent | None:
+        """Return a refused sheet's ballots, if its only fault is an answer in several columns."""
+        # A line of CSV that is longer than the header may have slipped cells. In a workbook, the
+        # header merely ends with its last heading.
+        width = self._widest_row() if self._table.sheet else len(self._header.cells)
+        unheaded = [index for index in range(1, width) if not self._header.text([index])]
+        filled = {index for index in unheaded if any(row.text([index]) for row in self._rows)}
+        if not filled or any(any(row.cells[width:]) for row in self._rows):
+            return None
+        read_options = replace(self._read_options, unheaded="ignore")
+        reader = _SheetReader(self._table, self._options, read_options)
+        try:
+            content = reader.read(is_upright=is_upright)
+        except BallotFileError:
+            return None
+        return content if content.unheaded and filled <= set(content.unheaded.places) else None
+
+    def _read_columns(self, width: int, *, is_upright: bool) -> FileContent:
+        """Return the ballots in the first `width` columns. Raises BallotFileError."""
         if width > _MAX_COLUMNS:
             raise refusal(self._header.line, f"there may be at most {_MAX_COLUMNS:,} columns")
         # Pad the short rows, so that every ballot has a cell in each column.
@@ -228,11 +267,15 @@ class _SheetReader:
         self._add_ballots(layout, answers, ballots, width)
         answers.finish()
         self._check_and_report(answers.content, layout, ballots)
+        answers.content.readings = list_readings(layout, answers, len(ballots))
+        if doubtful := find_doubtful(layout, self._cell_reader.question):
+            places = tuple(column.index for column in doubtful)
+            answers.content.unheaded = UnheadedColumns(self._header.line, places)
         return answers.content
 
     def _find_layout(self, ballots: Sequence[list[str]], width: int, *, is_upright: bool) -> Layout:
         """Return what the columns are. Raises BallotFileError, also for a transposed table."""
-        header = Row(self._header.line, self._header.cells[:width])
+        header = Row(self._header.line, [self._header.text([index]) for index in range(width)])
         finder = LayoutFinder(header, ballots, self._cell_reader, self._read_options)
         # With --columns candidates, --weight or a form's timestamps, each row is surely a ballot.
         is_settled = (
@@ -247,7 +290,16 @@ class _SheetReader:
             )
         layout = finder.find()
         layout.warnings += orientation_warnings
-        return layout
+        if self._read_options.unheaded != "answers":
+            return layout
+        has_unheaded = any(not column.heading and column.index for column in layout.left_out)
+        if has_unheaded and not find_unheaded_beside(layout):
+            raise refusal(
+                header.line,
+                "no column without a heading stands right after a column of names; give such "
+                "columns a heading, or use --unheaded ignore",
+            )
+        return with_unheaded_answers(layout, self._cell_reader.question)
 
     def _check_and_report(
         self, content: FileContent, layout: Layout, ballots: Sequence[list[str]]
@@ -279,6 +331,9 @@ class _SheetReader:
         content = reader.read(is_upright=True)
         note = "the table is transposed: below, a column is one of its rows, and a line a column"
         content.notes = [*self._describe_remarks(), note, *content.notes]
+        content.readings = tuple(
+            reading for reading in content.readings if reading.column != VOTER_HEADING
+        )
         return content
 
     def _describe_remarks(self) -> Iterator[str]:
@@ -609,6 +664,8 @@ class _SheetReader:
             report.add("the last cells are missing, and are read as empty", lines)
             short_rows = []
         reason = f"there should be {width} cells, as in the header on line {self._header.line}"
+        if long_rows and layout.shape != "candidates" and layout.columns[-1].index == width - 1:
+            reason += "; if the further cells continue the answer, add --unheaded answers"
         return [
             LineError(row.line, f"{excerpt(', '.join(row.cells))}: {reason}")
             for row in short_rows + long_rows[:MAX_ERRORS]

@@ -11,7 +11,7 @@ candidate's number from 0. `sheet_cells` explains "marks".
 
 import re
 from collections import Counter
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from difflib import get_close_matches
 from itertools import chain, pairwise
 from shlex import quote
@@ -21,12 +21,13 @@ from quorate_counting.answer_words import meaning_of
 from quorate_counting.answers import pack
 from quorate_counting.formats.model import (
     MAX_CANDIDATES,
+    MAX_ERRORS,
     VOID,
     Candidate,
     FileContent,
     ReadOptions,
+    allows_several_names,
     excerpt,
-    is_approval,
     listing,
     refusal,
     sample_question,
@@ -38,6 +39,7 @@ from quorate_counting.formats.rank_rules import (
     RankRules,
     ranks_by_number,
 )
+from quorate_counting.formats.readings import ReadAs
 from quorate_counting.formats.sheet_cells import (
     BLANK_OR_NAME,
     NO_MARK,
@@ -56,12 +58,12 @@ from quorate_counting.formats.sheet_cells import (
     stated_best,
 )
 from quorate_counting.formats.sheet_layout import Layout
-from quorate_counting.formats.sheet_lists import COMMA, Entries, split_cells
+from quorate_counting.formats.sheet_lists import COMMA, Followers, split_cells
 from quorate_counting.formats.table import SPREADSHEET_ERROR, fold
 from quorate_counting.formats.vote_limits import pack_votes
 from quorate_counting.questions import Question
 from quorate_counting.registry import Kind
-from quorate_counting.vocabulary import Words
+from quorate_counting.vocabulary import Headings, Words
 
 _MAX_COMPARED_NAMES = 100
 """With more candidates, their names are not compared pair by pair for misspellings."""
@@ -78,6 +80,15 @@ _PADDED_NUMBER_DIGITS = 9
 _DASHES = re.compile("[-\u2013\u2014]+")
 _ABOUT_POINTS = Words(r"\b<ranks.points>\b")
 _ABOUT_RANKS = Words(r"\b<ranks.rank>")
+_WRITE_IN = Words(r"\b<ballot_headings.write_in>(?![^\W\d])")
+_PAPER_HEADING = Headings(
+    "<paper_headings.vote>|<paper_headings.weight>|<paper_headings.member>|<paper_headings.count>"
+    "|<paper_headings.unread>|<ballot_headings.comment>"
+)
+"""With `_WRITE_IN`, the headings that Quorate's own sheets of paper ballots have."""
+
+Explanation = tuple[str, ReadAs, str]
+"""A value in a cell, how it was read, and what it means: a line of the table of readings."""
 
 
 class UnreadableError(ValueError):
@@ -111,6 +122,10 @@ class Answers:
         """Return the answer in the cells of equal ballots, or VOID. Raises ValueError."""
         raise NotImplementedError
 
+    def explain(self, cell: str) -> Iterator[Explanation]:
+        """Yield how the values in a cell with votes are read."""
+        raise NotImplementedError
+
     def finish(self) -> None:
         """Add the remarks about single ballots to the content."""
         self._rules.report_to(self.content)
@@ -118,16 +133,20 @@ class Answers:
         self.content.warnings += self.report.messages()
 
     def _warn_of_placeholders(self) -> Iterator[str]:
-        """Warn of candidates with names such as `none`, which more likely stand for no vote."""
+        """Warn of candidates with names such as `none` or `Write-in`, which may name nobody."""
         names = [candidate.name for candidate in self.content.candidates]
         if all(map(meaning_of, names)):
             return  # Abstain is a real choice beside Yes and No
         are_all_numbers = "".join(names).isdigit()
         for name in names:
             is_lone_zero = name == "0" and not are_all_numbers
-            if (is_placeholder(name) or is_lone_zero) and fold(name) not in self._kept_names:
-                advice = f"if it is none, {self._HOW_TO_OMIT}"
+            if fold(name) in self._kept_names:
+                continue
+            advice = f"if it is none, {self._HOW_TO_OMIT}"
+            if is_placeholder(name) or is_lone_zero:
                 yield f"{excerpt(name)} is counted as a candidate; {advice}"
+            elif _is_own_heading(name):
+                yield f"{excerpt(name)} looks like a label, but is counted as a candidate; {advice}"
 
     def _pack_ranks(self, ranks: Sequence[Rank], lines: Sequence[int]) -> bytes:
         """Return a ranking after the rules for irregular ranks, or VOID."""
@@ -155,6 +174,13 @@ class Answers:
         return True
 
 
+def _is_own_heading(name: str) -> bool:
+    """Return whether Quorate's own sheets have a name as a heading. The answer `No` is none."""
+    if meaning_of(name):
+        return False
+    return name in _PAPER_HEADING or _WRITE_IN.search(name) is not None
+
+
 class MarkedAnswers(Answers):
     """Reads ballots with a column for each candidate.
 
@@ -171,6 +197,11 @@ class MarkedAnswers(Answers):
         self._texts = {cell for column in layout.columns for cell in column.cells}
         content.notes.append(f"each column is a candidate: {listing(layout.names)}")
         content.notes.append(self._describe_scale())
+        content.has_points = self._highest_first and content.kind == "ranking"
+        content.guessed_names = tuple(
+            (name, sum(times for cell, times in column.cells.items() if cell_reader[cell]))
+            for name, column in zip(layout.names, layout.columns, strict=True)
+        )
 
         # The words that are read as empty cells. A lone dash or 0 needs no note.
         unmarked = sorted(
@@ -242,6 +273,29 @@ class MarkedAnswers(Answers):
             return b""  # blank
         scores = [marks[0] if marks else -1 for marks in marks_by_choice]  # -1 is no score
         return pack(self._packing, scores)
+
+    def explain(self, cell: str) -> Iterator[Explanation]:
+        """Yield how a cell below a candidate is read."""
+        marks = self._read_votes(cell) if self._is_cumulative else self._cell_reader[cell]
+        if marks is None:
+            yield cell, ReadAs.SPOILT, "" if cell in SPOILT else "unreadable"
+        elif marks:
+            yield cell, ReadAs.ANSWER, self._describe_marks(marks)
+        elif not cell and self._empty_is_last:
+            yield cell, ReadAs.ANSWER, "last rank"
+        else:
+            yield cell, ReadAs.BLANK, ""
+
+    def _describe_marks(self, marks: Marks) -> str:
+        question = self._cell_reader.question
+        numbers = " and ".join(map(str, marks))
+        if question.kind == "choosing":
+            return "chosen"
+        if question.kind == "ranking":
+            return f"points: {numbers}" if self._highest_first else f"rank {numbers}"
+        if question.grades:
+            return question.grades[marks[0]]
+        return f"votes: {numbers}" if self._is_cumulative else f"score {numbers}"
 
     def _read_votes(self, cell: str) -> Marks | None:
         """Return a cell's marks, also if it has more votes than allowed: `load` judges those."""
@@ -505,7 +559,7 @@ class NamedAnswers(Answers):
 
         # The candidates are the names that the cells have.
         texts = sum((column.cells for column in layout.columns), Counter[str]())
-        expects_several = self._is_list and _allows_several_names(question)
+        expects_several = self._is_list and allows_several_names(question)
         self._entries_by_text, self._separators = split_cells(
             texts, expects_several=expects_several
         )
@@ -523,6 +577,11 @@ class NamedAnswers(Answers):
 
         content = FileContent(tuple(map(Candidate, names)), self._choose_kind(question))
         super().__init__(content, cell_reader, options)
+        self._followers = Followers(len(names))
+        mentions = Counter[int]()
+        for spelling, times in spellings.items():
+            mentions[self._choices_by_key[_name_key(spelling)]] += times
+        content.guessed_names = tuple((name, mentions[choice]) for choice, name in enumerate(names))
 
         if is_cumulative:
             content.notes.append(f"a candidate gets one vote each time they are named in {titles}")
@@ -538,7 +597,7 @@ class NamedAnswers(Answers):
 
         content.warnings += _warn_of_spellings(names, spellings)
         if expects_several and self._separators in {"", ","}:
-            content.warnings += _warn_of_commas(self._entries_by_text)
+            content.warnings += _warn_of_commas(spellings)
         if self._is_list and question.kind == "ranking" and self._are_ticked_boxes():
             content.warnings.append(
                 "every list is in the same order, as a form writes ticked boxes; if voters did "
@@ -557,6 +616,7 @@ class NamedAnswers(Answers):
                 ranks += cell_ranks
             else:  # the cell is one rank, which its names share
                 ranks.append(tuple(chain.from_iterable(cell_ranks)))
+        self._followers.add(ranks, len(lines))
 
         if self.content.kind == "ranking":
             return self._pack_ranks(ranks, lines)
@@ -568,6 +628,37 @@ class NamedAnswers(Answers):
             choices = range(len(self.content.candidates))
             return pack_votes(self._packing, [mentions[choice] for choice in choices])
         return pack(self._packing, sorted(set(chain.from_iterable(ranks))))
+
+    def explain(self, cell: str) -> Iterator[Explanation]:
+        """Yield how each name in a cell is read. A whole list could identify its ballot."""
+        entries = self._entries_by_text.get(cell)
+        if not entries:
+            yield cell, ReadAs.BLANK, ""
+            return
+        for name in chain.from_iterable(entries):
+            if self._is_name(name):
+                choice = self._choices_by_key[_name_key(name)]
+                candidate = self.content.candidates[choice].name
+                yield name, ReadAs.ANSWER, meaning_of(name) if self._is_motion else candidate
+            elif name in OVERVOTES:
+                yield name, ReadAs.SPOILT, "overvote"
+            elif name == cell and name in SPOILT:
+                yield name, ReadAs.SPOILT, ""
+            else:
+                yield name, ReadAs.BLANK, ""
+
+    def finish(self) -> None:
+        """Add the remarks about single ballots, and warn of names that may be half of one."""
+        super().finish()
+        names = [candidate.name for candidate in self.content.candidates]
+        # Across columns, any candidate who is ranked just once follows one other.
+        min_ballots = 1 if self._is_list or self._separators else 2
+        for first, second in self._followers.pairs(min_ballots)[:MAX_ERRORS]:
+            if fold(names[second]) not in self._kept_names:
+                self.content.warnings.append(
+                    f"{excerpt(names[second])} only ever stands right after "
+                    f"{excerpt(names[first])}; if they are one name, declare it with --candidate"
+                )
 
     def _choose_kind(self, question: Question) -> Kind:
         """Return whether the names are read as a ranking, as chosen, or as a vote each."""
@@ -655,12 +746,6 @@ class NamedAnswers(Answers):
         return len(lists) > 1 and is_consistent and not self._are_rankings()
 
 
-def _allows_several_names(question: Question) -> bool:
-    """Return whether a ballot for this question can name more than one candidate."""
-    has_several_seats = question.seats > 1 and not question.counting_method.one_choice
-    return question.kind != "choosing" or has_several_seats or is_approval(question)
-
-
 def find_ranked_namesakes(layout: Layout, ballots: Sequence[list[str]]) -> list[str]:
     """Return the words for spoilt that are candidates' names in this sheet.
 
@@ -682,32 +767,12 @@ def find_ranked_namesakes(layout: Layout, ballots: Sequence[list[str]]) -> list[
     ]
 
 
-def _warn_of_commas(entries_by_text: Mapping[str, Entries]) -> Iterator[str]:
-    """Warn if the commas in lists may have been taken for the wrong thing."""
+def _warn_of_commas(names: Iterable[str]) -> Iterator[str]:
+    """Warn if a comma that was left in a name may have separated two."""
     advice = "put semicolons between the candidates, and none inside a name"
-    name_counts = Counter[str]()
-    pair_counts = Counter[tuple[str, str]]()
-    for entries in entries_by_text.values():
-        names = [entry[0] for entry in entries]
-        name_counts.update(names)
-        pair_counts.update(pairwise(names))
-
-    # A comma that was left in a name may have separated two.
-    for name in name_counts:
+    for name in names:
         if re.search(COMMA, name):
             yield f"{excerpt(name)} is counted as one candidate; if it is a list, {advice}"
-            return
-
-    # A comma that separated two names may have been part of one.
-    for (first, second), times in pair_counts.items():
-        second_always_follows = times == name_counts[second]
-        first_always_precedes = times == name_counts[first]
-        continues_sentence = second.islower() and not first.islower()
-        if second_always_follows and (first_always_precedes or continues_sentence):
-            yield (
-                f"{excerpt(first)} and {excerpt(second)} always stand together; if they are one "
-                f"name, {advice}"
-            )
             return
 
 

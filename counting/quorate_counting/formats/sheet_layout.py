@@ -1,4 +1,9 @@
-"""Finds out what the columns of a ballot sheet are.
+"""Guesses what the columns of a ballot sheet are, where nobody has declared the candidates.
+
+This guesser is frozen: give it no new rule and no new word. Without the ballot it cannot tell a
+name from a label, so each rule that cures one sheet misreads another. It stays because released
+scripts count their sheets with it. A sheet that it misreads is counted with `--candidate` or
+`--election`, by the reader in `quorate_office.paper.sheet_reader`, which knows the ballot.
 
 `sheet` calls `find_header`, and then `LayoutFinder.find`, which lists the steps. The votes have one
 of three shapes: a column for each candidate, a column for each rank, or one column with a list.
@@ -297,6 +302,8 @@ class LayoutFinder:
         # Set aside the columns that hold no votes: the ignored ones, weights and bookkeeping.
         ignored = self._find_named("--ignore", self._options.ignore)
         used_columns = [column for column in self._all_columns if column.heading or column.cells]
+        if self._options.unheaded:  # `sheet_unheaded` adds those that continue the answer
+            ignored += [column for column in used_columns if not column.heading]
         columns = [column for column in used_columns if column not in ignored]
         self._keep_namesakes(columns)
 

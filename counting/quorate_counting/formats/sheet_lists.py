@@ -8,6 +8,7 @@ other names, or in another order.
 import re
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
+from itertools import chain, pairwise
 
 from quorate_counting.formats.table import MAX_HEADER_ROW, Row
 
@@ -31,6 +32,38 @@ _LONGEST_COMPARISON_PARTS = 2  # a comparison has two sides
 
 Entries = list[tuple[str, ...]]
 """The entries of a list, each with the names that share it. `A>B=C` is `[("A",), ("B", "C")]`."""
+
+
+class Followers:
+    """Finds the candidates who only ever stand right after one other, as `Jr.` does.
+
+    Such a pair may be one name that was split at a separator.
+    """
+
+    def __init__(self, candidate_count: int) -> None:
+        self._suspects = set(range(candidate_count))
+        self._predecessors = dict[int, int]()
+        self._ballot_counts = Counter[int]()
+
+    def add(self, ranks: Sequence[tuple[int, ...]], ballot_count: int) -> None:
+        """Take note of equal ballots, whose candidates are in the order of their cells."""
+        if self._suspects.isdisjoint(chain.from_iterable(ranks)):
+            return  # as for nearly every ballot of a large file
+        choices = list(chain.from_iterable(ranks))
+        self._suspects.discard(choices[0])
+        for previous, choice in pairwise(choices):
+            self._ballot_counts[choice] += ballot_count
+            if self._predecessors.setdefault(choice, previous) != previous:
+                self._suspects.discard(choice)
+
+    def pairs(self, min_ballots: int) -> list[tuple[int, int]]:
+        """Return each predecessor with its follower, if at least so many ballots have them."""
+        return [
+            (self._predecessors[choice], choice)
+            for choice in sorted(self._suspects)
+            # A negative predecessor is the word "overvote", and no name.
+            if self._ballot_counts[choice] >= min_ballots and self._predecessors[choice] >= 0
+        ]
 
 
 def is_one_column(rows: Sequence[Row]) -> bool:

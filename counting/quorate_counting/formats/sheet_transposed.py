@@ -22,6 +22,8 @@ from quorate_counting.formats.table import Row, Table, fold, is_total
 from quorate_counting.formats.workbook import LIMITS
 from quorate_counting.vocabulary import Headings
 
+VOTER_HEADING = "Voter"
+"""The heading that `transpose` puts above the voters' names."""
 _CANDIDATE = Headings("<ballot_headings.candidate>(?:<ballot_headings.identifier>s?)?")
 _RANK = Headings("<ranks.rank>|<ranks.choice>|<ranks.option>")
 _NUMBERED_BALLOT = Headings("<ballot_headings.ballot>[0-9]+")
@@ -149,7 +151,7 @@ def transpose(header: Row, rows: Sequence[Row]) -> Table:
 
     grid = [[row.text([index]) for index in range(width)] for row in (header, *rows)]
     label_index = _find_label_column(grid[1:])
-    grid[0][label_index] = "Voter"
+    grid[0][label_index] = VOTER_HEADING
     table = Table()
     for number, column in enumerate(zip(*grid, strict=True), 1):
         if number > label_index and any(column):

@@ -25,3 +25,5 @@ class UnheadedColumnError(BallotFileError):
             "--unheaded ignore"
         )
         super().__init__(LineError(line, text))
+        self.line = line
+        self.places = tuple(places)

@@ -347,7 +347,7 @@ def test_ticked_boxes_are_split_even_if_nobody_ticked_only_one() -> None:
     assert ballots(ticked("Ann, Ben", "Ann, Cy")) == {"A>B": 1, "A>C": 1}
     assert ticked("Ann, Ben, Jr.", "Ben, Jr.").question.choices == ("Ann", "Ben, Jr.")
     assert "is counted as one candidate" in ticked("Ann, Ben", "Cy, Dee").warnings[0]
-    assert "always stand together" in ticked("Lee, Ann, Fox, Ben", "Lee, Ann").warnings[0]
+    assert "right after 'Lee'" in ticked("Lee, Ann, Fox, Ben", "Lee, Ann").warnings[0]
 
 
 def votes(found: BallotSet) -> dict[str, int]:

@@ -33,7 +33,7 @@ def totals(ballots):
         "Timestamp,Who? [Ann],Who? [Ben],Who? [Cy]\n1/5/27,2,1,\n2/5/27,,,3\n3/5/27,1,,\n",
         "Vote 1,Vote 2,Vote 3\nAnn,Ben,Ann\nCy,Cy,Cy\n,Ann,\n",
         "Nr;1. Stimme;2. Stimme;3. Stimme\n1;Ann;Ben;Ann\n2;Cy;Cy;Cy\n3;Ann;;\n",
-        "Who shall be on the board?\nAnn;Ann;Ben\nCy;Cy;Cy\nAnn\n",
+        "Who shall be on the board?\nBen;Ann;Ann\nCy;Cy;Cy\nAnn\n",
         "=a:[Ann]\n=b:[Ben]\n=c:[Cy]\n1:a/2>b/1\n1:c/3,a/0\n1:a/1\n",
         [["Ann", "Ben", "Cy"], [2, 1], [0, 0, 3], [1]],
     ],
