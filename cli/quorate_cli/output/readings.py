@@ -3,18 +3,23 @@
 from collections.abc import Sequence
 
 from quorate_cli.output.console import format_table
-from quorate_counting.formats.model import excerpt
+from quorate_counting.formats.model import excerpt, listing
 from quorate_counting.formats.readings import MAX_IGNORED_VALUES, ReadAs, Reading, by_column
 
 _HEADER = ("column", "value", "read as", "count")
 _SHOWN_VALUES = MAX_IGNORED_VALUES + 1
 """For each column. An ignored column fits whole, with its empty cells."""
+_MIN_SERIAL_VALUES = 4
 
 
 def readings_table(readings: Sequence[Reading]) -> list[str]:
     """Return the table's lines. A column with many values shows the first, which are the rarest."""
     rows: list[tuple[str, str, str, str]] = []
     for column, column_readings in by_column(readings).items():
+        if _is_serial(column_readings):
+            values = listing(reading.value for reading in column_readings)
+            rows.append((column, values, ReadAs.IGNORED.value, "1 each"))
+            continue
         heading = column
         for reading in column_readings[:_SHOWN_VALUES]:
             value = excerpt(reading.value) if reading.value else "(empty)"
@@ -27,6 +32,13 @@ def readings_table(readings: Sequence[Reading]) -> list[str]:
     if not rows:
         return []
     return format_table(_HEADER, rows, numbers=["count"])
+
+
+def _is_serial(readings: Sequence[Reading]) -> bool:
+    """Return whether an ignored column has another value in each row, and so needs one line."""
+    if len(readings) < _MIN_SERIAL_VALUES:
+        return False
+    return all(reading.read_as is ReadAs.IGNORED and reading.times == 1 for reading in readings)
 
 
 def _describe(reading: Reading) -> str:

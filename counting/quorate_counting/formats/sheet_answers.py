@@ -589,7 +589,10 @@ class NamedAnswers(Answers):
             content.notes.append(f"each column is a rank, the best first: {titles}")
         else:
             order = "from the best down" if content.kind == "ranking" else "whom the voter chose"
-            content.notes.append(f"the column {titles} lists the candidates {order}")
+            subject = (
+                f"column {titles} lists" if len(layout.columns) == 1 else f"columns {titles} list"
+            )
+            content.notes.append(f"the {subject} the candidates {order}")
         content.notes.append(f"the cells name the candidates {listing(names)}")
         unmarked = sorted(text for text in texts if self._is_empty(text) and text not in spellings)
         if unmarked:

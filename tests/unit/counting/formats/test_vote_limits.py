@@ -62,7 +62,7 @@ def test_weights_and_sums_do_not_make_a_sheet_look_transposed():
         (VALID_ROWS + "2,2,0\n4,,\n300,,\n", "3 lines (6, 7, 8): a ballot with more than 3 votes"),
         (VALID_ROWS + "3,0,0\n", "line 6: a ballot with more than 2 votes for one candidate"),
         ("4:Ann/1,Ben/1,Cy/1\n1:Ann/999999\n", "line 2: a ballot with more than 3 votes"),
-        ("Board\n" + "Ann;Ben;Cy\n" * 4 + "Ann;Ann;Cy;Cy\n", "line 6: a ballot with more than 3"),
+        ("Board\n" + "Ann;Ben;Cy\n" * 4 + "Ben;Ann;Cy;Cy\n", "line 6: a ballot with more than 3"),
     ],
 )
 def test_an_overspent_ballot_is_void_and_its_line_is_named(content, warning):
