@@ -21,13 +21,21 @@ from collections.abc import Collection, Mapping
 from dataclasses import replace
 from typing import NamedTuple
 
-from quorate_counting.answers import SPOILT_PACKED, Profile, listed_votes, pack, written_in
+from quorate_counting.answers import (
+    SPOILT_PACKED,
+    Answer,
+    Profile,
+    listed_votes,
+    pack,
+    unpack_with_names,
+    written_in,
+)
 from quorate_counting.counter import count_with_lot
 from quorate_counting.decision import Context, with_further_choices
 from quorate_counting.questions import Question
 from quorate_counting.result import Result, WriteIns
 from quorate_counting.tie_break import Lot
-from quorate_counting.written_names import check_name
+from quorate_counting.written_names import check_name, split_answer, written_votes
 
 MAX_NEW_NAMES = 100
 """The most new names that a review accepts for one question."""
@@ -92,10 +100,9 @@ def _move_votes(
     """Return the answers with choices of `extended` for their spellings, and what has moved."""
     number_by_name = {name: number for number, name in enumerate(extended.choices)}
     reviewed_profile = Counter[bytes]()
-    most_votes = question.best if question.counting_method.cumulative else 1
     moved = [0] * len(extended.choices)
     written_answers = 0
-    written_votes = 0
+    written_total = 0
     for packed, weight in profile.items():
         if packed in (b"", SPOILT_PACKED):
             reviewed_profile[packed] += weight
@@ -103,29 +110,44 @@ def _move_votes(
         votes_by_spelling = written_in(question, packed)
         if votes_by_spelling:
             written_answers += weight
-            written_votes += weight * sum(votes_by_spelling.values())
+            written_total += weight * sum(votes_by_spelling.values())
 
-        votes_by_choice = Counter(listed_votes(question, packed))
-        for spelling, votes in votes_by_spelling.items():
-            if spelling in accepted:
-                number = number_by_name[accepted[spelling]]
-                gain = min(votes, most_votes - votes_by_choice[number])  # rule 1
-                votes_by_choice[number] += gain
-                moved[number] += gain * weight
-        reviewed_profile[_pack_votes(extended, votes_by_choice)] += weight
+        votes_by_name = reviewed_votes(question, unpack_with_names(question, packed), accepted)
+        votes_before = listed_votes(question, packed)
+        for name, votes in votes_by_name.items():
+            number = number_by_name[name]
+            moved[number] += (votes - votes_before.get(number, 0)) * weight
+        answer = answer_with_votes(extended, votes_by_name)
+        reviewed_profile[pack(extended, answer) if answer else SPOILT_PACKED] += weight  # rule 2
 
     new_names = extended.choices[len(question.choices) :]
-    write_ins = WriteIns(written_answers, written_votes, new_names, tuple(moved), has_review=True)
+    write_ins = WriteIns(written_answers, written_total, new_names, tuple(moved), has_review=True)
     return reviewed_profile, write_ins
 
 
-def _pack_votes(question: Question, votes_by_choice: Counter[int]) -> bytes:
-    """Return the packed answer that gives these votes."""
-    if not votes_by_choice.total():  # rule 2
-        return SPOILT_PACKED
+def reviewed_votes(
+    question: Question, answer: Answer, accepted: Mapping[str, str]
+) -> dict[str, int]:
+    """Return whom an answer counts for after a review, with the votes. A cross is one vote."""
+    numbers, _ = split_answer(answer)
     if question.counting_method.cumulative:
-        return pack(question, [votes_by_choice[choice] for choice in range(len(question.choices))])
-    return pack(question, sorted(votes_by_choice))
+        most_votes = question.best
+        given = {question.choices[choice]: votes for choice, votes in enumerate(numbers) if votes}
+    else:
+        most_votes = 1
+        given = {question.choices[choice]: 1 for choice in numbers}
+    for spelling, votes in written_votes(answer).items():
+        if spelling in accepted:
+            name = accepted[spelling]
+            given[name] = min(most_votes, given.get(name, 0) + votes)  # rule 1
+    return given
+
+
+def answer_with_votes(question: Question, votes_by_name: Mapping[str, int]) -> tuple[int, ...]:
+    """Return the answer that gives these votes, to a question that lists all their names."""
+    if votes_by_name and question.counting_method.cumulative:
+        return tuple(votes_by_name.get(name, 0) for name in question.choices)
+    return tuple(choice for choice, name in enumerate(question.choices) if name in votes_by_name)
 
 
 def gives_away_listed_name(question: Question, accepted: Mapping[str, str]) -> bool:

@@ -30,7 +30,7 @@ from quorate_counting.publishing.sentences import outcome as describe_outcome
 from quorate_counting.questions import Question
 from quorate_counting.result import Result
 from quorate_counting.slate import Slate
-from quorate_counting.written_names import split_answer
+from quorate_counting.write_ins import answer_with_votes, reviewed_votes
 from quorate_office.accepted_names import accepted_names
 from quorate_office.i18n import SOURCE_LANGUAGE, format_time, translations
 from quorate_office.paper_tellers import tellers_of
@@ -172,9 +172,7 @@ def _accepted_spellings(client: Client, name: str, record: Record | None) -> Acc
 
 def _with_accepted_names(question: Question, answer: Answer, accepted: Mapping[str, str]) -> Answer:
     """Return an answer with a choice for each accepted spelling, and without the other ones."""
-    listed, spellings = split_answer(answer)
-    names = [accepted[spelling] for spelling in spellings if spelling in accepted]
-    return tuple(sorted({*listed, *map(question.choices.index, names)}))
+    return answer_with_votes(question, reviewed_votes(question, answer, accepted))
 
 
 def _answers(

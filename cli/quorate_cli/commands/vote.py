@@ -76,8 +76,10 @@ def vote(  # noqa: PLR0913 - one argument per option
         typer.Option(
             "--write-in",
             metavar="NAME",
-            help="A name that is not on the ballot, if it allows write-ins. Repeatable. Others can "
-            'see it as they can CHOICE. With --answers, write {"write_in": "Zoe"} there instead.',
+            help="A name that is not on the ballot, if it allows write-ins. Repeatable; with "
+            "cumulative votes, each time gives one vote. Others can see it as they can CHOICE. "
+            'With --answers, write {"write_in": "Zoe"} there instead, or for two cumulative votes '
+            '{"write_in": {"Zoe": 2}}.',
         ),
     ] = None,
     answers_from: Annotated[

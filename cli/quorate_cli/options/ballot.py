@@ -4,6 +4,7 @@
 """
 
 import json
+from collections import Counter
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC
@@ -191,11 +192,13 @@ def _parse_write_ins(
     question = questions[0]
     if not question.write_ins:
         raise LocalError("this ballot takes no write-ins; nothing was sent")
-    entries: list[object] = [{"write_in": name} for name in names]
-    if choice is not None:
-        entries.append(choice_by_number(question, choice, paper.withdrawn_from(question)))
+    withdrawn = paper.withdrawn_from(question)
+    listed = [] if choice is None else [choice_by_number(question, choice, withdrawn)]
+    answer: object = [*listed, *({"write_in": name} for name in names)]
+    if question.counting_method.cumulative:  # each mention is one vote
+        answer = {**Counter(listed), "write_in": Counter(names)}
     try:
-        return _parse_answers(questions, {question.id: entries}, paper)
+        return _parse_answers(questions, {question.id: answer}, paper)
     except ValueError as error:
         raise LocalError(f"{error}; nothing was sent") from None
 

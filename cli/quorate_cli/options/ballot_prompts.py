@@ -8,12 +8,12 @@ An answer refers to choices by their index in the question. It has one of three 
 
 - choosing: the chosen indices, in ascending order, and then any written names;
 - ranking: the ranks, best first, each with the indices that share it;
-- scoring: a score for each choice, or its cumulative votes.
+- scoring: a score for each choice, or its cumulative votes and then any written names with theirs.
 
 An empty answer is a blank vote.
 """
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 from typing import cast
 
@@ -44,7 +44,14 @@ from quorate_counting.naming import (
 )
 from quorate_counting.paper import display_order, offered
 from quorate_counting.questions import YES_GRADE
-from quorate_counting.written_names import check_name, split_answer, tidy_name, with_written
+from quorate_counting.written_names import (
+    check_name,
+    split_answer,
+    tidy_name,
+    with_written,
+    with_written_votes,
+    written_votes,
+)
 
 _QUESTION_WIDTH = 32  # columns of a question in the review
 _NO_SCORE = -1
@@ -109,7 +116,8 @@ def _review(questions: Sequence[Question], vote: Sequence[Answer]) -> int | None
         console.print_note(f"{number:>3}  {text} {describe_answer(question, answer)}")
         if question.counting_method.cumulative and answer:
             votes = question.votes_to_spread
-            if unused := votes - sum(cast("tuple[int, ...]", answer)):
+            votes_by_choice, _ = split_answer(answer)
+            if unused := votes - sum(votes_by_choice) - sum(written_votes(answer).values()):
                 console.print_note(f"     Unused votes: {unused} of {votes}")
     numbers = [str(number) for number in range(1, len(questions) + 1)]
     alternative = "the number of an answer to change" if len(questions) > 1 else "1 to change it"
@@ -147,6 +155,8 @@ def _ask_question(question: Question, title: str, paper: Paper) -> Answer:
         answer = _ask_cumulative_votes(displayed, prompt)
     elif question.kind == "scoring":
         answer = _ask_scores(displayed, prompt)
+    elif not displayed.choices:
+        answer = _ask_only_names(displayed)
     elif question.write_ins:
         answer = _ask_with_write_ins(displayed, prompt)
     else:
@@ -162,9 +172,11 @@ def _in_ballot_order(question: Question, answer: Answer, order: Sequence[int]) -
     if not answer:
         return ()
     if question.kind == "scoring":
-        scores = dict(zip(order, cast("tuple[int, ...]", answer), strict=True))
+        numbers, _ = split_answer(answer)
+        scores = dict(zip(order, numbers, strict=True))
         nothing = 0 if question.counting_method.cumulative else _NO_SCORE
-        return tuple(scores.get(choice, nothing) for choice in range(len(question.choices)))
+        in_order = [scores.get(choice, nothing) for choice in range(len(question.choices))]
+        return (*in_order, *written_votes(answer).items())
 
     def to_indices(positions: Sequence[int]) -> tuple[int, ...]:
         return tuple(sorted(order[position] for position in positions))
@@ -260,14 +272,37 @@ def _ask_names(count: int) -> list[str]:
         console.print_note(WRITE_IN_NOTICE)
     names = list[str]()
     while len(names) < count:
-        name = tidy_name(ask("the name to write in: "))
+        names.append(_ask_name(names))
+    return names
+
+
+def _ask_only_names(question: Question) -> Answer:
+    """Ask for the names of a question that has nothing to choose from, until they are valid."""
+    console.print_note("No candidate is listed, so you write the name yourself.", WRITE_IN_NOTICE)
+    while True:
+        names = list[str]()
+        while len(names) < question.max_write_ins and (name := _ask_name(names, may_skip=True)):
+            names.append(name)
+        answer = with_written((), names)
+        problem = check(question, answer)
+        if not problem:
+            return answer
+        console.print_note(f"{problem}; nothing was sent")
+
+
+def _ask_name(taken: Collection[str], *, may_skip: bool = False) -> str:
+    """Ask for a valid name that is not `taken`. Return "" if the voter skips it."""
+    skip_hint = " (- for none)" if may_skip else ""
+    while True:
+        name = tidy_name(ask(f"the name to write in{skip_hint}: "))
+        if may_skip and name in {"", "-"}:
+            return ""
         if problem := check_name(name):
             console.print_note(problem)
-        elif name in names:
+        elif name in taken:
             console.print_note("you have written that name already")
         else:
-            names.append(name)
-    return names
+            return name
 
 
 def _choices_prompt_text(question: Question, labels: Sequence[str]) -> str:
@@ -321,9 +356,11 @@ def _ask_cumulative_votes(question: Question, prompt: _Prompt) -> Answer:
     choice is asked for even if no vote is left, so that answers typed ahead keep their places.
     """
     console.print_note(*(f"  {choice}" for choice in question.choices))
+    if question.write_ins:
+        console.print_note("  (write in a name: keep votes for it, and you are asked at the end)")
     if question.min > 1:
         console.print_note(f"Vote for at least {question.min} of them.")
-    if question.max < min(question.votes_to_spread, len(question.choices)):
+    if question.max < min(question.votes_to_spread, len(question.choices) + question.max_write_ins):
         console.print_note(f"Vote for at most {question.max} of them.")
     while True:
         console.print_note("Type the votes for each choice, or 0 for none.")
@@ -331,11 +368,27 @@ def _ask_cumulative_votes(question: Question, prompt: _Prompt) -> Answer:
         for choice in question.choices:
             votes_left = question.votes_to_spread - sum(given)
             given.append(_ask_votes(choice, votes_left, min(votes_left, question.best), prompt))
-        answer = tuple(given) if any(given) else ()
+        votes_by_name = _ask_written_votes(question, question.votes_to_spread - sum(given), prompt)
+        answer = with_written_votes(given, votes_by_name.items())
         problem = check(question, answer)
         if not problem:
             return answer
         console.print_note(f"{problem}; nothing was sent")
+
+
+def _ask_written_votes(question: Question, votes_left: int, prompt: _Prompt) -> dict[str, int]:
+    """Ask for names and their votes, while the voter has votes and wants to write one in."""
+    votes_by_name = dict[str, int]()
+    if question.write_ins and votes_left:
+        console.print_note(WRITE_IN_NOTICE)
+    while votes_left and len(votes_by_name) < question.max_write_ins:
+        name = _ask_name(votes_by_name, may_skip=True)
+        if not name:
+            break
+        if votes := _ask_votes(name, votes_left, min(votes_left, question.best), prompt):
+            votes_by_name[name] = votes
+            votes_left -= votes
+    return votes_by_name
 
 
 def _ask_votes(choice: str, votes_left: int, most: int, prompt: _Prompt) -> int:

@@ -233,6 +233,8 @@ def sealed_definition_lines(definition: SealedDefinition, *, frozen: bool = True
     else:
         yield from _trustee_lines(names)
     yield from _wait_lines(definition.wait_board_s, definition.wait_last_s, definition.complaints_s)
+    if definition.strict_review and definition.complaints_s:
+        yield "           a review of write-ins starts the time for complaints again"
     yield from _rare_weight_lines(definition.small, definition.min_cast)
     if definition.page:
         yield f"  page     {definition.page.hex()}"

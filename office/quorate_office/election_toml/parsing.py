@@ -230,7 +230,7 @@ def _question(value: object, index: int, files: AttachmentCollector) -> Table:
     for key in ("choices", "grades"):
         if key in table:
             _check_texts(_list(table, place, key), (*place, key))
-    if "choices" not in table and "method" not in table:
+    if "choices" not in table and "method" not in table and table.get("write_ins") is not True:
         raise ElectionFileError(
             (*place, "choices"),
             Message(

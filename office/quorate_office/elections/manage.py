@@ -17,6 +17,7 @@ from quorate_client import (
     SealedStage,
     UsageError,
 )
+from quorate_client.validation import from_microseconds
 from quorate_common.messages import Message
 from quorate_counting.decision import awaits_casting_vote
 from quorate_office.elections.closing import objection_to_closing
@@ -147,6 +148,17 @@ def plan_confirmation(client: Client, name: str) -> list[str]:
     require_reviewed(publication)
     counted = publication.counted
     return [question.id for question, result in counted if awaits_casting_vote(question, result)]
+
+
+def open_to_complaints_until(client: Client, name: str) -> datetime | None:
+    """Return when a provisional result can be confirmed, if that time is still to come."""
+    sealed = _find_sealed(client, name)
+    if sealed is None or sealed.stage != SealedStage.PROVISIONAL:
+        return None
+    until = from_microseconds(sealed.response.complaints_until_us)
+    if not sealed.definition.complaints_s or client.cluster_clock() >= until:
+        return None
+    return until
 
 
 def confirm(client: Client, folder: Path, name: str) -> Ended:

@@ -14,7 +14,7 @@ from typing import NamedTuple, cast
 
 from quorate_client import Client, Meeting, MeetingVote
 from quorate_counting.answers import Answer
-from quorate_counting.written_names import split_answer, with_written
+from quorate_counting.written_names import split_answer, with_written, written_votes
 from quorate_office.letters.proxy_form import wording_digest
 from quorate_office.roll.former_names import meeting_row
 from quorate_office.store.database import Store
@@ -106,5 +106,7 @@ def _move_answer(kind: str, answer: Answer, new_index: Sequence[int]) -> Answer:
     if kind == "choosing":
         chosen, written = split_answer(answer)
         return with_written(sorted(new_index[choice] for choice in chosen), written)
-    scores = dict(zip(new_index, cast("Sequence[int]", answer), strict=True))
-    return tuple(scores[choice] for choice in sorted(scores))
+    numbers, _ = split_answer(answer)
+    scores = dict(zip(new_index, numbers, strict=True))
+    moved_scores = [scores[choice] for choice in sorted(scores)]
+    return (*moved_scores, *written_votes(answer).items())

@@ -35,7 +35,8 @@ def wording_digest(draft: VoteDraft) -> str:
 def newer_ballot_rules(question: Question) -> tuple[object, ...]:
     """Return the rules for an answer that questions before version 4 lack; none for those."""
     if question.counting_method.cumulative:
-        return "votes", question.votes_to_spread, question.best
+        limits = ("votes", question.votes_to_spread, question.best)
+        return (*limits, "write_ins") if question.write_ins else limits
     if question.max_yes:
         return "max_yes", question.max_yes
     if question.write_ins:

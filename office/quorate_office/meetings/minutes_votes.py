@@ -10,7 +10,8 @@ from quorate_counting.display import isolated
 from quorate_counting.publishing.sentences import Translate, display_names, join_names
 from quorate_counting.publishing.turnout import describe_paper
 from quorate_counting.questions import YES_NO_GRADES, Question
-from quorate_counting.written_names import split_answer
+from quorate_counting.write_ins import reviewed_votes
+from quorate_counting.written_names import split_answer, written_votes
 from quorate_office.meetings.minutes import NamedBallot, VoteRecord
 
 _AFTERWARDS_US = 5 * 60 * 1_000_000
@@ -159,28 +160,27 @@ def describe_reviewed_answer(
     quote: Translate = isolated,
 ) -> str:
     """Return an answer with written names in words. `name_by_spelling` is None before a review."""
-    chosen, spellings = split_answer(answer)
     shown_names = dict(zip(question.choices, display_names(question, gettext), strict=True))
-    names = [question.choices[choice] for choice in chosen]
-    others = list[str]()
-    for spelling in spellings:
+    entries = list[tuple[str, int]]()
+    for name, votes in reviewed_votes(question, answer, name_by_spelling or {}).items():
+        entries.append((quote(shown_names.get(name, name)), votes))
+    for spelling, votes in written_votes(answer).items():
         if name_by_spelling is None:
-            others.append(gettext("Write-in (not reviewed)"))
+            entries.append((gettext("Write-in (not reviewed)"), votes))
         elif spelling not in name_by_spelling:
-            others.append(gettext("Write-in (void)"))
-        elif name_by_spelling[spelling] not in names:
-            names.append(name_by_spelling[spelling])
-    return join_names([quote(shown_names.get(name, name)) for name in names] + others, gettext)
+            entries.append((gettext("Write-in (void)"), votes))
+    if question.counting_method.cumulative:
+        return ", ".join(f"{label} ({votes})" for label, votes in entries)
+    return join_names([label for label, _ in entries], gettext)
 
 
 def _first_choice(
     question: Question, answer: Answer, name_by_spelling: Mapping[str, str] | None
 ) -> tuple[int]:
     """Return the sort key of an answer with written names, as if they were on the ballot."""
-    chosen, spellings = split_answer(answer)
-    names = {(name_by_spelling or {}).get(spelling) for spelling in spellings}
+    names = reviewed_votes(question, answer, name_by_spelling or {})
     meant = [choice for choice, name in enumerate(question.choices) if name in names]
-    return (min((*chosen, *meant), default=len(question.choices)),)
+    return (min(meant, default=len(question.choices)),)
 
 
 def _describe_voter(ballot: NamedBallot, gettext: Translate) -> str:
@@ -209,10 +209,13 @@ def describe_answer(
         remark = gettext("written in")
         written_names = [f"{quote(name)} ({remark})" for name in written]
         return join_names([names[choice] for choice in chosen] + written_names, gettext)
-    numbers = cast("Sequence[int]", answer)
+    numbers, _ = split_answer(answer)
     lowest_score = 1 if question.counting_method.cumulative else 0  # no votes is no mention
     translate = gettext if question.grades == YES_NO_GRADES else quote
     # Without named grades, a score stands for itself.
     grades = [translate(grade) for grade in question.grades] or range(question.best + 1)
     scored = zip(names, numbers, strict=True)
-    return ", ".join(f"{name} ({grades[score]})" for name, score in scored if score >= lowest_score)
+    parts = [f"{name} ({grades[score]})" for name, score in scored if score >= lowest_score]
+    for name, votes in written_votes(answer).items():
+        parts.append(f"{quote(name)} ({gettext('written in')}, {votes})")
+    return ", ".join(parts)

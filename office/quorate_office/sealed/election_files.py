@@ -21,7 +21,7 @@ _RESERVED_NAMES = {"cluster", "organisation", "web"}
 """The names of settings files that may be in the same folder."""
 _WAITS = {"wait_board", "wait_last", "complaints", "opening_days"}
 _ONLY_IN_FILES = set(SEALED_FIELDS) - {"sealed", "key_holder", "trustees", "min_class", *_WAITS}
-"""The settings that the desk's form lacks. With `key_holder`, it also lacks the waits."""
+"""The settings that the desk's form lacks. With `key_holder`, it has only one of the waits."""
 
 
 def file_for(folder: Path, name: str) -> Path:
@@ -60,7 +60,7 @@ def _settings_to_keep(setup: SetupFolder, new_table: Table) -> Table:
     if old_election.definition.uses_weights:
         keys.discard("small")  # the form asks for it then
     if "key_holder" in old_table and "key_holder" in new_table:
-        keys |= _WAITS
+        keys |= _WAITS - {"complaints"}
     if new_table.keys() & ACCESS_FIELDS:  # it has its own list of voters then
         keys -= {"late_roll", "reissues"}  # they are only for a frozen roll
     return {key: old_table[key] for key in keys if key in old_table}

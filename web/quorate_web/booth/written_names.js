@@ -8,19 +8,21 @@
  * @param {HTMLElement} box
  */
 export function offerWriteIns(box) {
-  const fields = [...box.querySelectorAll("input")];
+  // With cumulative votes, a row also has a field for the name's votes.
+  const rows = [...box.querySelectorAll("label")].map((label) => label.closest(".score") ?? label);
+  const isFilled = (/** @type {Element} */ row) => [...row.querySelectorAll("input")].some((field) => field.value !== "");
   const somebodyElse = box.closest("li")?.querySelector("input"); // only where voters choose one
 
   function refresh() {
     // Not `findLast`: the ordinary ballot also serves browsers that lack it.
-    const lastFilled = fields.map((field) => field.value !== "").lastIndexOf(true);
-    for (const [index, field] of fields.entries()) {
-      field.closest("label")?.toggleAttribute("hidden", index > lastFilled + 1 && field !== document.activeElement);
+    const lastFilled = rows.map(isFilled).lastIndexOf(true);
+    for (const [index, row] of rows.entries()) {
+      row.toggleAttribute("hidden", index > lastFilled + 1 && !row.contains(document.activeElement));
     }
   }
 
   box.addEventListener("input", () => {
-    if (somebodyElse && fields[0].value.trim()) somebodyElse.checked = true;
+    if (somebodyElse && box.querySelector("input")?.value.trim()) somebodyElse.checked = true;
     refresh();
   });
   box.addEventListener("filled", refresh);

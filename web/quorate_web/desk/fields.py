@@ -29,6 +29,7 @@ LABELS: Mapping[str, Text] = {
     "opening_days": lazy("Days for all trustees together"),
     "complaints": lazy("Time for complaints about the result"),
     "min_class": lazy("Fewest members who may vote"),
+    "held_complaints": lazy("Time for complaints about the result"),
     "held_min_class": lazy("Fewest members who may vote"),
     "text": lazy("Wording"),
     "choices": lazy("Candidates or options"),

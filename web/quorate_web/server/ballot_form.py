@@ -1,14 +1,15 @@
 """The ballot as an HTML form: instructions, parsing, and the summary for review.
 
 The fields of question N (from 0) begin with `qN`: `q0` has the numbers of the chosen choices,
-`q0.3` the rank, score or votes of choice 3, and `q0.w` the written names. So a ballot travels from
-page to page as it was typed.
+`q0.3` the rank, score or votes of choice 3, and `q0.w` the written names, and `q0.wv` their
+cumulative votes. So a ballot travels from page to page as it was typed.
 """
 
 import re
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
+from itertools import zip_longest
 from typing import NamedTuple, cast
 
 from quorate_counting import Question
@@ -16,7 +17,14 @@ from quorate_counting.answers import Answer, check
 from quorate_counting.definition import Definition
 from quorate_counting.paper import display_order, named_choices, offered
 from quorate_counting.questions import ABSTAIN, YES_GRADE, YES_NO_GRADES
-from quorate_counting.written_names import check_name, split_answer, with_written
+from quorate_counting.written_names import (
+    check_name,
+    split_answer,
+    tidy_name,
+    with_written,
+    with_written_votes,
+    written_votes,
+)
 from quorate_web.server.form import Form, FormFields
 from quorate_web.server.i18n import Text, lazy
 
@@ -28,7 +36,7 @@ SOMEBODY_ELSE = "w"
 """The value of the radio button beside the field for a written name. It chooses nothing."""
 _BALLOT_FIELDS = {"election", "id", "owner", "seen"}
 """The fields of a ballot form besides its answers."""
-_ANSWER_FIELD = re.compile(r"q[0-9]{1,2}(\.([0-9]{1,3}|w))?")
+_ANSWER_FIELD = re.compile(r"q[0-9]{1,2}(\.([0-9]{1,3}|wv?))?")
 _NUMBER = re.compile(r"[0-9]{1,3}")
 
 
@@ -83,13 +91,16 @@ def instructions(question: Question, withdrawn: Collection[int] = ()) -> Iterato
     """Yield the sentences that explain how to answer a question. A motion needs none."""
     if question.counting_method.is_motion:
         return
+    if not question.candidates:
+        yield lazy("Nobody was nominated, so you write the name yourself.")
     yield from _seat_instructions(question, len(question.candidates) - len(withdrawn))
     if question.kind == "choosing":
         yield from _choosing_instructions(question)
     elif question.kind == "ranking":
         yield from _ranking_instructions(question, len(question.choices) - len(withdrawn))
     elif question.counting_method.cumulative:
-        yield from _cumulative_instructions(question, len(question.choices) - len(withdrawn))
+        row_count = len(question.choices) - len(withdrawn) + question.max_write_ins
+        yield from _cumulative_instructions(question, row_count)
     else:
         yield from _scoring_instructions(question, len(question.choices) - len(withdrawn))
     if _offers_blank(question) and not _is_up_to(question):
@@ -285,8 +296,7 @@ def _read_choices(question: Question, field: str, form: Form) -> Answer:
 
 def _check_written_names(question: Question, names: Sequence[str], ticked: Sequence[str]) -> None:
     """Raise an error for a name that is too long, or that contradicts the radio buttons."""
-    if any(map(check_name, names)):  # nothing else can be wrong with a tidied name
-        raise _InvalidAnswerError(lazy("A name is too long. Shorten it."))
+    _check_name_lengths(names)
     if question.max > 1:
         return
     if names and set(ticked) - {SOMEBODY_ELSE}:
@@ -298,6 +308,11 @@ def _check_written_names(question: Question, names: Sequence[str], ticked: Seque
         )
     if SOMEBODY_ELSE in ticked and not names:
         raise _InvalidAnswerError(lazy("Write the person's name, or choose another answer."))
+
+
+def _check_name_lengths(names: Collection[str]) -> None:
+    if any(map(check_name, names)):  # nothing else can be wrong with a tidied name
+        raise _InvalidAnswerError(lazy("A name is too long. Shorten it."))
 
 
 def _read_ranking(question: Question, field: str, form: Form) -> tuple[tuple[int, ...], ...]:
@@ -345,7 +360,27 @@ def _read_votes(question: Question, field: str, form: Form) -> Answer:
         _parse_int(form.text(f"{field}.{choice}") or "0", question.best)
         for choice in range(len(question.choices))
     ]
-    return tuple(votes_by_choice) if any(votes_by_choice) else ()
+    votes_by_text = _read_written_votes(question, field, form) if question.write_ins else []
+    answer = with_written_votes(votes_by_choice, votes_by_text)
+    votes_by_name = written_votes(answer)
+    _check_name_lengths(votes_by_name)
+    if any(votes > question.best for votes in votes_by_name.values()):  # a name written twice
+        raise _InvalidAnswerError(lazy("Give each candidate at most %(best)s.", best=question.best))
+    return answer
+
+
+def _read_written_votes(question: Question, field: str, form: Form) -> list[tuple[str, int]]:
+    """Return each written name with its votes. Neither may drop out for lack of the other."""
+    votes_by_text = list[tuple[str, int]]()
+    rows = zip_longest(form.values(f"{field}.w"), form.values(f"{field}.wv"), fillvalue="")
+    for text, typed_votes in rows:
+        votes = _parse_int(typed_votes.strip() or "0", question.best)
+        if bool(tidy_name(text)) != bool(votes):
+            raise _InvalidAnswerError(
+                lazy("A written name needs both the name and its votes. Fill in both, or neither.")
+            )
+        votes_by_text.append((text, votes))
+    return votes_by_text
 
 
 def _parse_int(value: str, most: int) -> int:
@@ -362,8 +397,9 @@ def _check_count(question: Question, answer: Answer) -> None:
     if not answer:
         raise _InvalidAnswerError(lazy("Please answer this question; it can't be left blank."))
     if question.kind == "scoring":
-        _check_vote_limits(question, cast("tuple[int, ...]", answer))
-    named = len(answer) if question.write_ins else len(named_choices(question, answer))
+        scores, _ = split_answer(answer)
+        _check_vote_limits(question, (*scores, *written_votes(answer).values()))
+    named = len(named_choices(question, answer)) + len(written_votes(answer))
     if question.min == question.max:
         exactly = lazy(
             "You chose %(named)s. Choose exactly %(max)s.", max=question.max, named=named
@@ -410,6 +446,7 @@ class WrittenName(NamedTuple):
 
     name: str
     listed: int | None
+    votes: int = 1
 
 
 class AnswerSummary(NamedTuple):
@@ -457,18 +494,22 @@ def _summarize(question: Question, answer: Answer) -> AnswerSummary:
     if question.kind == "choosing":
         return _summarize_choices(question, answer)
     if question.counting_method.cumulative:
-        return _summarize_votes(question, numbers)
+        return _summarize_votes(question, answer)
     return _summarize_scores(question, numbers)
 
 
 def _summarize_choices(question: Question, answer: Answer) -> AnswerSummary:
-    numbers, names = split_answer(answer)
+    numbers, _ = split_answer(answer)
     lines = [SummaryLine((question.choices[choice],)) for choice in numbers]
-    if not names:
-        return AnswerSummary(question, lines, 0)
+    return AnswerSummary(question, lines, 0, written=_summarize_names(question, answer))
+
+
+def _summarize_names(question: Question, answer: Answer) -> tuple[WrittenName, ...]:
     listed = {name.casefold(): choice for choice, name in enumerate(question.choices)}
-    written = [WrittenName(name, listed.get(name.casefold())) for name in names]
-    return AnswerSummary(question, lines, 0, written=written)
+    return tuple(
+        WrittenName(name, listed.get(name.casefold()), votes)
+        for name, votes in written_votes(answer).items()
+    )
 
 
 def _summarize_ranking(question: Question, ranking: tuple[tuple[int, ...], ...]) -> AnswerSummary:
@@ -480,11 +521,14 @@ def _summarize_ranking(question: Question, ranking: tuple[tuple[int, ...], ...])
     return AnswerSummary(question, lines, len(question.choices) - ranked_count)
 
 
-def _summarize_votes(question: Question, votes_by_choice: tuple[int, ...]) -> AnswerSummary:
+def _summarize_votes(question: Question, answer: Answer) -> AnswerSummary:
+    votes_by_choice, _ = split_answer(answer)
     scores = tuple(votes or _NO_SCORE for votes in votes_by_choice)
     lines = _summarize_scores(question, scores).lines
-    unused_votes = max(0, question.votes_to_spread - sum(votes_by_choice))
-    return AnswerSummary(question, lines, 0, unused_votes=unused_votes)
+    written = _summarize_names(question, answer)
+    used_votes = sum(votes_by_choice) + sum(name.votes for name in written)
+    unused_votes = max(0, question.votes_to_spread - used_votes)
+    return AnswerSummary(question, lines, 0, unused_votes=unused_votes, written=written)
 
 
 def _summarize_scores(question: Question, scores: tuple[int, ...]) -> AnswerSummary:

@@ -250,11 +250,9 @@ function fill(form, fields) {
  * @param {HTMLFormElement} form
  */
 function answerFields(form) {
-  const fields = new FormData(form);
-  for (const input of /** @type {NodeListOf<HTMLInputElement>} */ (form.querySelectorAll("[data-budget] [type=number]"))) {
-    if (Number(input.value) === 0) fields.delete(input.name);
-  }
-  return [...fields].filter(([name]) => /^q\d/.test(name));
+  const voteFields = new Set([...form.querySelectorAll("[data-budget] [type=number]")].map((input) => input.getAttribute("name")));
+  const fields = [...new FormData(form)].filter(([name]) => /^q\d/.test(name));
+  return fields.filter(([name, value]) => !voteFields.has(name) || Number(value) !== 0);
 }
 
 /** @param {HTMLFormElement} form */

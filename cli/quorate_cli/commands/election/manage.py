@@ -262,6 +262,11 @@ def confirm_outcome(settings: Settings, name: NameArgument, yes: YesOption = Fal
                 console.print_note(
                     f"note: disputed votes may have changed the outcome of {swayed.id}"
                 )
+        if until := manage.open_to_complaints_until(client, name):
+            console.print_note(
+                f"note: complaints may come until {format_time(until)}; "
+                "the cluster refuses a confirmation before then"
+            )
         confirm(f"Confirm the outcome of {name}? This cannot be undone.", yes=yes)
         with interrupt_hint(settings.election_command("status", name)):
             ended = manage.confirm(client, Path(), name)

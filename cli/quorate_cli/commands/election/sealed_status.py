@@ -170,6 +170,7 @@ def _announced_json(name: str, election: SealedElection, listed: Election) -> di
         "waits_for": response.waits_for,
         "may_open": optional_time(response.may_open_us),
         "overdue": optional_time(response.overdue_us),
+        "complaints_until": optional_time(response.complaints_until_us),
         "voted": response.voted,
         "annulled_because": response.annulled_because,
         "deleted": election.is_deleted,
@@ -197,6 +198,8 @@ def _state_rows(
     if response.voted:
         voters = sum(weight_class.holders for weight_class in definition.classes)
         yield "voted", f"{response.voted:,} of {voters + listed.corrections.added:,}"
+    if election.stage == SealedStage.PROVISIONAL and definition.complaints_s:
+        yield "complaints", f"until {_format_us(response.complaints_until_us)}"
     if response.annulled_because:
         yield "reason", response.annulled_because
     if note := restore_note(election):

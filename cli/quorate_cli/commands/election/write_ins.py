@@ -2,6 +2,7 @@
 
 import json
 from collections.abc import Iterator
+from contextlib import suppress
 from pathlib import Path
 from typing import Annotated
 
@@ -19,9 +20,11 @@ from quorate_cli.options.common import (
 from quorate_cli.options.write_in_decisions import ask_decisions, read_decisions, suggestion
 from quorate_cli.output import console
 from quorate_cli.output.results import result_lines
-from quorate_client import Client, LocalError
+from quorate_cli.output.times import format_time
+from quorate_client import Client, LocalError, NotDone
 from quorate_client.files.io import write_file
 from quorate_office import write_in_review
+from quorate_office.elections import manage
 from quorate_office.write_in_review import DecisionsById, Preview, Review
 
 
@@ -85,7 +88,10 @@ def write_ins(  # noqa: PLR0913 - one argument per option
             prompts.confirm(f"Sign this review of {name}? This cannot be undone.", yes=yes)
         with interrupt_hint(settings.election_command("result", name)):
             result = write_in_review.sign(client, review, decisions, act_id=repeated_id)
-    document = {"election": name, "outcome": require_done(result)}
+        document = {"election": name, "outcome": require_done(result)}
+        with suppress(NotDone):  # the review stands, whether or not a node answers this
+            if until := manage.open_to_complaints_until(client, name):
+                console.print_note(f"note: complaints may come until {format_time(until)}")
     console.print_result(document, f"reviewed: the write-ins of {name}", as_json=settings.json)
 
 

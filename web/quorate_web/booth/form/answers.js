@@ -1,10 +1,10 @@
 // @ts-check
 /** Reading and validating the ballot form. A sealed ballot cannot be corrected later. */
 
-import { areScores, isAnswer, isCumulative, kindOf, maxScoreOf, sharesRanks, votesToSpread, votesUsed, yesVotes } from "../formats/questions.js";
-import { withWritten } from "../formats/written_names.js";
+import { areScores, isAnswer, isCumulative, kindOf, maxScoreOf, sharesRanks, votesGiven, votesToSpread, votesUsed, yesVotes } from "../formats/questions.js";
+import { splitAnswer, withWritten, withWrittenVotes } from "../formats/written_names.js";
 import { complete, namedChoices, offered } from "./offer.js";
-import { SOMEBODY_ELSE, typedNames, writeInError } from "./write_ins.js";
+import { SOMEBODY_ELSE, typedNames, typedRows, writeInError } from "./write_ins.js";
 
 /** @typedef {import("../formats/questions.js").Question} Question */
 /** @typedef {{question: number, code: string, details: import("../ui/i18n.js").Values}} AnswerError */
@@ -54,7 +54,7 @@ const READERS = {
     const { choices } = question;
     if (isCumulative(question)) {
       const votes = choices.map((_, choice) => Number(filled.get(`${field}.${choice}`)));
-      return votes.every((given) => given === 0) ? [] : votes;
+      return withWrittenVotes(votes, typedRows(field, filled));
     }
     const scores = choices.map((_, choice) => {
       const score = filled.get(`${field}.${choice}`);
@@ -73,7 +73,7 @@ function errorOf(question, answer) {
   if (isAnswer(question, answer)) return null;
   const kind = kindOf(question);
   if (!answer.length) return { code: "answer-missing", details: {} };
-  if (kind === "scoring" && !areScores(question, answer)) {
+  if (kind === "scoring" && !areScores(question, votesGiven(answer))) {
     return { code: "answer-score", details: { most: maxScoreOf(question) } };
   }
   if (isCumulative(question) && votesUsed(answer) > votesToSpread(question)) {
@@ -89,7 +89,7 @@ function errorOf(question, answer) {
       code: "answer-shared",
       details: { names: shared.map((/** @type {number} */ at) => question.choices[at]).join(", ") },
     };
-  const named = kind === "choosing" ? answer.length : namedChoices(question, answer).length;
+  const named = namedChoices(question, answer).length + splitAnswer(answer).names.length;
   const { min, max } = question;
   return { code: min === max ? "answer-exactly" : "answer-between", details: { min, max, named } };
 }

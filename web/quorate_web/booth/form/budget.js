@@ -1,10 +1,11 @@
 // @ts-check
 /** The form of a question that limits a voter's votes: cumulative votes, and a limit on yes votes. */
 
-import { maxScoreOf, votesToSpread } from "../formats/questions.js";
+import { maxScoreOf, maxWriteIns, votesToSpread } from "../formats/questions.js";
 import { make } from "../ui/dom.js";
 import { _, onLanguageChange } from "../ui/i18n.js";
 import { trackVotes } from "../vote_budget.js";
+import { writeInFields } from "./write_ins.js";
 
 /** @typedef {import("../formats/questions.js").Question} Question */
 
@@ -20,7 +21,7 @@ export function cumulativeInstructions(question, choices) {
     sentences.push(_("You have %(votes)s votes, and need not use them all.", { votes }));
     sentences.push(best === votes ? _("You may give several to one candidate.") : _("Give each candidate at most %(best)s.", { best }));
   }
-  if (min > 1 || max < Math.min(choices, votes)) {
+  if (min > 1 || max < Math.min(choices + maxWriteIns(question), votes)) {
     sentences.push(min === max ? _("Vote for exactly %(max)s of them.", { max }) : _("Vote for %(min)s to %(max)s of them.", { min, max }));
   }
   return sentences;
@@ -41,6 +42,7 @@ export function cumulativeFields(question, field, rows) {
     const input = make("input", { id: name, name, type: "number", ...bounds, inputmode: "numeric", placeholder: "0" });
     return make("div", { class: "score" }, make("label", { for: name }, label), input, about);
   });
+  if (question.write_ins) fields.push(writeInFields(question, field, false));
   return budgetBox(votes, fields, () => ({
     left: _("Votes left: %(left)s of %(votes)s", { left: "#", votes }),
     over: _("Too many votes: %(used)s of %(votes)s", { used: "#", votes }),

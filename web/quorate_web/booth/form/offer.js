@@ -70,8 +70,11 @@ export function offered(question, withdrawn) {
  * @param {any[]} answer
  * @returns {number[]}
  */
-export const namedChoices = (question, answer) =>
-  kindOf(question) === "scoring" ? [...answer.keys()].filter((at) => answer[at] >= lowestNamingScore(question)) : splitAnswer(answer).chosen.flat();
+export function namedChoices(question, answer) {
+  const { chosen } = splitAnswer(answer);
+  if (kindOf(question) !== "scoring") return chosen.flat();
+  return [...chosen.keys()].filter((choice) => chosen[choice] >= lowestNamingScore(question));
+}
 
 /**
  * Return an answer to the `offered` question as one that the definition accepts: filled up with
@@ -90,5 +93,6 @@ export function complete(question, answer, withdrawn) {
   if (kindOf(question) === "ranking") return [...answer, ...added.map((choice) => [choice])];
   if (kindOf(question) === "choosing") return withWritten([...named, ...added], names);
   const lowest = lowestNamingScore(question);
-  return question.choices.map((_, at) => (added.includes(at) ? lowest : (answer[at] ?? lowest - 1)));
+  const scores = question.choices.map((_, at) => (added.includes(at) ? lowest : (answer[at] ?? lowest - 1)));
+  return [...scores, ...answer.slice(scores.length)];
 }

@@ -85,6 +85,7 @@ function* instructions(question, withdrawn) {
   const { min, max, seats = 1 } = question;
   const isUpTo = kindOf(question) === "choosing" && min === 1;
   if (isMotion(question)) return;
+  if (!candidatesOf(question).length) yield _("Nobody was nominated, so you write the name yourself.");
   if (seats > 1 && hasLists(question)) {
     yield _("The lists share %(seats)s seats in proportion to their votes.", { seats });
   } else if (seats > 1) {
@@ -153,7 +154,8 @@ const CONTROLS = {
     const type = question.max === 1 ? "radio" : "checkbox";
     const option = (/** @type {string | number} */ value, /** @type {Node[]} */ label) =>
       make("label", {}, make("input", { type, name: field, value }), label);
-    const somebodyElse = type === "radio" && option(SOMEBODY_ELSE, [live(() => _("Somebody else"))]);
+    const otherLabel = () => (candidatesOf(question).length ? _("Somebody else") : _("This person:"));
+    const somebodyElse = type === "radio" && option(SOMEBODY_ELSE, [live(otherLabel)]);
     const writeIns = question.write_ins && writeInFields(question, field, somebodyElse);
     const list = make(
       "ul",

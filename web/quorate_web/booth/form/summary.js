@@ -114,18 +114,19 @@ const SHOWN = {
       ),
     ),
   scoring: (question, answer) => {
-    const scored = answer
-      .map((score, choice) => ({ choice, score }))
-      .filter(({ score }) => score >= lowestNamingScore(question));
+    const { chosen, names, votes } = splitAnswer(answer);
+    const listed = chosen.map((score, choice) => ({ label: [nameOf(question, choice)], score }));
+    const written = names.map((name, index) => ({ label: writtenName(name), score: votes[index] }));
+    const scored = [...listed, ...written].filter(({ score }) => score >= lowestNamingScore(question));
     scored.sort((left, right) => right.score - left.score);
     return make(
       "ul",
       {},
-      scored.map(({ choice, score }) =>
+      scored.map(({ label, score }) =>
         make(
           "li",
           {},
-          nameOf(question, choice),
+          label,
           live(() => `${_(":")} `),
           make("strong", {}, verbatim("bdi", live(() => gradeName(question, score)))),
         ),

@@ -1,10 +1,10 @@
 // @ts-check
 /** Write-ins on the ballot form: their fields, and what is wrong with them. */
 
-import { maxWriteIns } from "../formats/questions.js";
+import { candidatesOf, isCumulative, maxScoreOf, maxWriteIns } from "../formats/questions.js";
 import { isWrittenName, tidyName } from "../formats/written_names.js";
 import { make } from "../ui/dom.js";
-import { _, live } from "../ui/i18n.js";
+import { _, live, onLanguageChange } from "../ui/i18n.js";
 import { offerWriteIns } from "../written_names.js";
 
 /** @typedef {import("../formats/questions.js").Question} Question */
@@ -32,14 +32,35 @@ export function writeInFields(question, field, radioButton) {
   const noticeId = `written-${field}`;
   const box = make("div", { class: "write-ins" });
   for (let number = 1; number <= count; number++) {
-    const label = live(() => (count > 1 ? _("Another person's name (%(number)s)", { number }) : _("Another person's name")));
-    box.append(make("label", {}, label, make("input", { ...TEXT_FIELD, name: `${field}.w`, "aria-describedby": noticeId })));
+    const label = () => nameLabel(question, number);
+    const nameField = make("label", {}, live(label), make("input", { ...TEXT_FIELD, name: `${field}.w`, "aria-describedby": noticeId }));
+    box.append(isCumulative(question) ? make("div", { class: "score" }, nameField, votesField(question, field, label)) : nameField);
   }
   const notice = live(() => _("The election's record shows what you write, together with your other answers."));
   box.append(make("p", { class: "hint", id: noticeId }, notice));
   const entry = radioButton ? make("li", {}, radioButton, box) : box;
   offerWriteIns(box);
   return entry;
+}
+
+/** @param {Question} question @param {number} number of the field, from 1 */
+function nameLabel(question, number) {
+  const isNumbered = maxWriteIns(question) > 1;
+  if (!candidatesOf(question).length) return isNumbered ? _("Name (%(number)s)", { number }) : _("Name");
+  return isNumbered ? _("Another person's name (%(number)s)", { number }) : _("Another person's name");
+}
+
+/** Return the field for a written name's cumulative votes. @param {Question} question @param {string} field @param {() => string} label */
+function votesField(question, field, label) {
+  const bounds = { min: 0, max: maxScoreOf(question), step: 1 };
+  const input = make("input", { name: `${field}.wv`, type: "number", ...bounds, inputmode: "numeric", placeholder: "0" });
+  return onLanguageChange(input, () => input.setAttribute("aria-label", _("Votes: %(name)s", { name: label() })));
+}
+
+/** Return the tidied name and the cumulative votes in each row. @param {string} field @param {FormData} filled */
+export function typedRows(field, filled) {
+  const votes = filled.getAll(`${field}.wv`).map(Number);
+  return filled.getAll(`${field}.w`).map((text, index) => ({ name: tidyName(String(text)), votes: votes[index] ?? 0 }));
 }
 
 /** Return the tidied names in a question's fields. @param {string} field @param {FormData} filled */
@@ -49,6 +70,10 @@ export const typedNames = (field, filled) => filled.getAll(`${field}.w`).map(Str
 export function writeInError(question, field, filled) {
   const names = typedNames(field, filled);
   if (!names.every(isWrittenName)) return "answer-name-long";
+  if (isCumulative(question)) {
+    const isHalfFilled = typedRows(field, filled).some(({ name, votes }) => (name ? !(votes > 0) : votes !== 0));
+    return isHalfFilled ? "answer-name-votes" : "";
+  }
   if (question.max > 1) return "";
   const ticked = filled.get(field);
   if (ticked === SOMEBODY_ELSE) return names.length ? "" : "answer-name-missing";

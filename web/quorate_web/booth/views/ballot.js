@@ -81,11 +81,14 @@ export function showBallot(visit, orders) {
 function refill(fieldset, filled) {
   const inputs = [...fieldset.querySelectorAll("input")];
   for (const input of inputs) {
-    if (input.type === "number") input.value = String(filled.get(input.name) ?? "");
-    else input.checked = filled.getAll(input.name).includes(input.value);
+    const values = filled.getAll(input.name);
+    if (input.type === "number" || input.type === "text") {
+      const namesakes = inputs.filter(({ name }) => name === input.name); // the rows for written names
+      input.value = String(values[namesakes.indexOf(input)] ?? "");
+    } else {
+      input.checked = values.includes(input.value);
+    }
   }
-  const writeIns = inputs.filter(({ type }) => type === "text");
-  for (const [index, input] of writeIns.entries()) input.value = String(filled.getAll(input.name)[index] ?? "");
   fieldset.querySelector(".write-ins")?.dispatchEvent(new Event("filled"));
   const ranked = [...fieldset.querySelectorAll("select")].filter(({ name }) => filled.get(name));
   const ranks = ranked.map(({ name }) => Number(filled.get(name)));

@@ -149,7 +149,9 @@ class Monitor {
       return;
     }
     if (status.stage === "ANNULLED") this.#heading.replaceChildren(localized("cast.annulled"));
-    const key = keyFor(this.#subject.definition, `stage.${status.stage}`);
+    const { definition } = this.#subject;
+    const hasDeadline = status.stage === "PROVISIONAL" && definition.complaints > 0;
+    const key = hasDeadline ? "stage.PROVISIONAL" : keyFor(definition, `stage.${status.stage}`);
     this.#showStage(keyForReason(status.annulled_because, key), {
       ends: new Date(status.ends),
       who: status.waits_for,

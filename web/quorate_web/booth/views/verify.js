@@ -151,7 +151,7 @@ function verdictHeading({ definition, findings, reached, results }) {
   if (!results) return title("verify.no-result");
   return successBox(
     title("verify.passed"),
-    paragraph(reached === "final" ? "stage.FINAL" : keyFor(definition, "verify.provisional")),
+    paragraph(reached === "final" ? "stage.FINAL" : definition.complaints ? "verify.provisional" : keyFor(definition, "verify.provisional")),
     paragraph(keyFor(definition, "verify.replaced")),
   );
 }

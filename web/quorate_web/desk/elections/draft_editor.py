@@ -38,6 +38,7 @@ from quorate_web.desk.elections.election_form import (
     new_election,
     questions_in,
     read_form,
+    with_proposed_complaints,
     with_usual_access,
 )
 from quorate_web.desk.elections.home import list_elections
@@ -143,7 +144,7 @@ async def _fields_of_election(ctx: DeskContext, name: str) -> FormFields:
     terms = None
     if election_hash := details.election.sealed:
         sealed = await ctx.client.get_sealed_election(name, e=election_hash)
-        terms = sealed_terms(sealed.definition)
+        terms = with_proposed_complaints(sealed_terms(sealed.definition), details.definition)
     statements = await long_statements(ctx, details.definition)
     return fields_of(name, details.definition, ctx.zone, terms, statements)
 
@@ -159,7 +160,9 @@ async def _fields_of_repeat(ctx: DeskContext, name: str) -> FormFields:
         questions=questions_to_repeat(first.publication),
     )
     statements = await long_statements(ctx, definition)
-    terms = sealed_terms(first.sealed.definition) if first.sealed else None
+    terms = None
+    if first.sealed:
+        terms = with_proposed_complaints(sealed_terms(first.sealed.definition), definition)
     return fields_of(name, definition, ctx.zone, terms, statements)
 
 

@@ -75,6 +75,10 @@ WAITS = ("wait_board", "wait_last", "complaints")
 SEALED_NUMBERS = ("opening_days", "min_class")
 HELD_MIN_CLASS = "held_min_class"
 """The field for `min_class` if the officer holds the key, where it has another default."""
+HELD_COMPLAINTS = "held_complaints"
+"""The field for `complaints` if the officer holds the key."""
+WRITE_IN_COMPLAINTS = timedelta(hours=24)
+"""What an empty field means if there are write-ins: time for members to check the review."""
 TRUSTEES_FIELDS = {flag: f"trustees_{flag}" for flag in ("close_by_hand", "officers_see_voters")}
 """The fields for these flags if there are trustees, where they are not ticked at first."""
 OPEN_DAYS = 7
@@ -216,6 +220,19 @@ def _flag_fields(definition: Definition, *, has_trustees: bool) -> FormFields:
     return {field: ["yes"] for field in ticked}
 
 
+def with_proposed_complaints(terms: SealedTerms, definition: Definition) -> SealedTerms:
+    """Return an earlier election's terms for a new one, which gets time for complaints if due."""
+    if not terms.key_holder or terms.complaints:
+        return terms
+    return replace(terms, complaints=int(_proposed_complaints(definition).total_seconds()))
+
+
+def _proposed_complaints(definition: Definition) -> timedelta:
+    """Return the time for complaints that the form proposes if the officer holds the key."""
+    has_write_ins = any(question.write_ins for question in definition.questions)
+    return WRITE_IN_COMPLAINTS if has_write_ins else timedelta()
+
+
 def _sealed_fields(terms: SealedTerms, definition: Definition) -> FormFields:
     """Return the fields for the terms of a secret ballot."""
     fields = dict[str, list[str]]()
@@ -223,6 +240,9 @@ def _sealed_fields(terms: SealedTerms, definition: Definition) -> FormFields:
         is_usual = terms.min_class == SealedTerms.held_by_officer().min_class
         fields["sealed"] = [OFFICER]
         fields[HELD_MIN_CLASS] = ["" if is_usual else str(terms.min_class)]
+        complaints = timedelta(seconds=terms.complaints)
+        if complaints != _proposed_complaints(definition):
+            fields[HELD_COMPLAINTS] = [format_duration(complaints) if complaints else "0"]
     else:
         fields["sealed"] = ["yes"]
         fields["trustees"] = ["\n".join(terms.trustees)]
@@ -429,6 +449,10 @@ def _sealed_table(form: DeskForm) -> Table:
         table["key_holder"] = OFFICER
         if form.text(HELD_MIN_CLASS):
             table["min_class"] = form.number(HELD_MIN_CLASS)
+        if text := form.text(HELD_COMPLAINTS):
+            table["complaints"] = 0 if text == "0" else text
+        elif any(question.get("write_ins") for question in questions_in(form.fields)):
+            table["complaints"] = format_duration(WRITE_IN_COMPLAINTS)
         return table
     table["trustees"] = form.lines("trustees")
     for name in SEALED_NUMBERS:
@@ -463,6 +487,8 @@ def _field_at(form: Form, table: Table, place: Sequence[str | int]) -> str:
             return "title"
         case ["min_class", *_] if "key_holder" in table:
             return HELD_MIN_CLASS
+        case ["complaints", *_] if "key_holder" in table:
+            return HELD_COMPLAINTS
         case ["paper", *_]:
             return "paper_days"
         case [str() as key, *_] if key != "questions":

@@ -81,6 +81,14 @@ async def confirm(ctx: DeskContext) -> Response:
     """Confirm a sealed election's outcome as final."""
     if not confirmed(ctx):
         return await ask_to_confirm(ctx)
+    if until := await ctx.desk.run(
+        partial(manage.open_to_complaints_until, name=ctx.form.value("name"))
+    ):
+        error = lazy(
+            "The time for complaints ends: %(when)s. You can confirm the result only after that.",
+            when=until,
+        )
+        return await show_error(ctx, error)
     return await submit(ctx, lambda client, name: manage.confirm(client, ctx.desk.folder, name).act)
 
 

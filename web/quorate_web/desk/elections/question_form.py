@@ -265,7 +265,10 @@ def question_fields(question: Question, statements: Mapping[str, str]) -> dict[s
     none_name = question.none_of_the_above
     if "choices" not in settings:
         choices = ()
-    elif choices[-1] in (none_name, question.default_option):  # its option adds it again
+    elif choices and choices[-1] in (
+        none_name,
+        question.default_option,
+    ):  # its option adds it again
         choices = choices[:-1]
     for name in ("blank", *FLAGS):
         fields[name] = "yes" if getattr(question, name) else ""

@@ -1,6 +1,7 @@
 """An announced election's state, and the one step that its officers take next."""
 
 from dataclasses import dataclass
+from datetime import datetime
 from typing import Literal
 
 from quorate_client import (
@@ -10,6 +11,7 @@ from quorate_client import (
     NotFound,
     SealedElection,
 )
+from quorate_client.validation import from_microseconds
 from quorate_common.sample_members import is_practice
 from quorate_counting.publishing.corrections import swayed_by_disputes
 from quorate_counting.publishing.publication import Publication
@@ -104,6 +106,15 @@ class ElectionStatus(AnnouncedElection):
     def is_disputed(self) -> bool:
         """Whether disputed ballots may have changed an outcome."""
         return self.publication is not None and bool(swayed_by_disputes(self.publication))
+
+    @property
+    def complaints_until(self) -> datetime | None:
+        """The end of the time for complaints, if the result is provisional and has such a time."""
+        if self.sealed is None or self.stage != "PROVISIONAL":
+            return None
+        if not self.sealed.definition.complaints_s:
+            return None
+        return from_microseconds(self.sealed.response.complaints_until_us)
 
     @property
     def takes_corrections(self) -> bool:

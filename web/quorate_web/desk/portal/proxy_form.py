@@ -16,7 +16,7 @@ from quorate_counting import Question
 from quorate_counting.answers import Answer
 from quorate_counting.paper import named_choices
 from quorate_counting.publishing.sentences import Translate
-from quorate_counting.written_names import split_answer
+from quorate_counting.written_names import split_answer, written_votes
 from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.instructions.former_wordings import FormerWording, FormerWordings
 from quorate_office.letters.proxy_form import wording_digest
@@ -129,6 +129,9 @@ def _answer_fields(name: str, question: Question, answer: Sequence[Any]) -> dict
     else:
         for choice in sorted(named_choices(question, tuple(answer))):
             fields[f"{name}.{choice}"] = [str(answer[choice])]
+        if votes_by_name := written_votes(answer):
+            fields[f"{name}.w"] = list(votes_by_name)
+            fields[f"{name}.wv"] = [str(votes) for votes in votes_by_name.values()]
     return fields
 
 

@@ -82,6 +82,7 @@ export const EN = {
   "summary.no-rebuild": "If a key is lost, no vote can be counted.",
   "summary.secrecy": "It takes {count} to find out who voted for what.",
   "summary.waits": "Waiting times",
+  "summary.review-restarts": "A review of the write-ins starts the time for complaints again.",
   "summary.waits-are": "Before the first trustee opens: {first}. Before the last: {last}. For complaints: {complaints}.",
   "summary.small": "Few ballots",
   "summary.withheld": "Fewer than {count} ballots of equal weight stay unopened, and do not count.",

@@ -84,6 +84,7 @@ export const TRANSLATIONS = {
   "summary.no-rebuild": "Geht ein Schlüssel verloren, kann keine Stimme gezählt werden.",
   "summary.secrecy": "Um herauszufinden, wer wie gewählt hat, braucht es {count} von ihnen.",
   "summary.waits": "Wartezeiten",
+  "summary.review-restarts": "Mit der Prüfung der eingetragenen Namen beginnt die Zeit für Einwände neu.",
   "summary.waits-are": "Vor dem ersten Öffnen: {first}. Vor dem letzten: {last}. Für Beschwerden: {complaints}.",
   "summary.small": "Wenige Stimmzettel",
   "summary.withheld": "Weniger als {count} Stimmzettel gleichen Gewichts bleiben ungeöffnet und zählen nicht.",
