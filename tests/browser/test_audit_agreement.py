@@ -59,7 +59,7 @@ HALF = {"more_than": "1/2"}
 FIELDS = {
     "blank": [True, False],
     "casting_vote": [True, False],
-    "choices": [["A"], ["A", "A"], ["Nein!", "Ja"], list("ABCD"), [*map(str, range(41))]],
+    "choices": [[], ["A"], ["A", "A"], ["Nein!", "Ja"], list("ABCD"), [*map(str, range(41))]],
     "default_option": ["A", "Z"],
     "details": [{}, {"A": {}}, {"A": {"statement": "?", "statement_file": "0" * 64}}],
     "grades": [["x", "y", "z"], ["x", "x", "y"], ["Yes", "Abstain", "No"]],

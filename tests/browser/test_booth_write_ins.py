@@ -15,7 +15,7 @@ from quorate_counting.answers import SPOILT, SPOILT_PACKED, check
 from quorate_counting.doubts import Doubts, assess
 from quorate_counting.paper import complete, offered
 from quorate_counting.write_ins import CountInput, list_spellings, recount, with_new_names
-from quorate_counting.written_names import check_name, tidy_name, with_written
+from quorate_counting.written_names import check_name, tidy_name, with_written, with_written_votes
 from support.browsers.booth import Booth, BoothError, serving
 from support.sealed import written_in
 from support.trust.versions import FOLDER
@@ -66,7 +66,7 @@ SHOW_FORM = """async (question) => {
   const { readVote } = await import("/form/answers.js");
   await loadCatalogues();
   const form = document.createElement("form");
-  form.append(questionFieldset(question, 0, 1, { order: [0, 1, 2], withdrawn: [] }));
+  form.append(questionFieldset(question, 0, 1, { order: [...question.choices.keys()], withdrawn: [] }));
   document.body.replaceChildren(form);
   globalThis.read = () => {
     const { vote, errors } = readVote([question], new FormData(form), [[]]);
@@ -100,11 +100,19 @@ def test_answers_are_checked_and_completed_as_in_python(booth: Booth) -> None:
         {"write_ins": False, "seats": 2},
         {"seats": 2, "min": 2, "blank": False},
         {"seats": 2, "min": 4, "method": "approval"},
+        {"choices": ["Ann"], "seats": 2, "method": "cumulative"},
+        {"choices": ["Ann"], "seats": 3, "min": 2, "max_per_candidate": 1, "method": "cumulative"},
+        {"choices": [], "seats": 2, "method": "cumulative"},
+        {"choices": [], "seats": 2},
     ]
     questions = [Question.from_json(ASKED | variant) for variant in variants]
-    entries = [0, 2, 3, " Zoe", *SPELLINGS[-2:]]
+    entries = [0, 2, 3, " Zoe", *SPELLINGS[-2:], ("Zoe", 0), ("Zoe", 1), ("Yan", 2)]
     answers = [answer for size in range(4) for answer in product(entries, repeat=size)]
-    cases = list(product(questions, [[], [1, 2], [0, 1, 2]]))
+    cases = [
+        (question, withdrawn)
+        for question, withdrawn in product(questions, [[], [0], [1, 2], [0, 1, 2]])
+        if set(withdrawn) <= set(question.candidates)
+    ]
     found = booth.run(
         """const { complete, offered } = await import("/form/offer.js");
         const [cases, answers] = JSON.parse(given.all);
@@ -117,14 +125,14 @@ def test_answers_are_checked_and_completed_as_in_python(booth: Booth) -> None:
         shown = offered(question, withdrawn)
         for answer, completion in zip(answers, completions, strict=True):
             expected = not check(shown, answer) and list(complete(question, answer, withdrawn))
-            assert completion == expected, (question, withdrawn, answer)
+            assert completion == json.loads(json.dumps(expected)), (question, withdrawn, answer)
 
 
 def random_question(rng: random.Random) -> Question:
     base = rng.choice(["yes+no", "yes+no+invalid", "ballots", "entitled"])
     fields = ASKED | {
-        "choices": CHOICES[: rng.randint(1, 3)],
-        "method": rng.choice(["plurality", "approval"]),
+        "choices": CHOICES[: rng.randint(0, 3)],
+        "method": rng.choice(["plurality", "approval", "cumulative"]),
         "seats": rng.randint(1, 3),
         "ties": rng.choice(["lot", "lot", "none", "ballot-order", "reverse-ballot-order"]),
     }
@@ -133,6 +141,9 @@ def random_question(rng: random.Random) -> Question:
         "none_of_the_above": True,
         "quorum": {"at_least": "3/4"},
     }
+    if fields["method"] == "cumulative":
+        del options["majority"]
+        fields |= rng.choice([{}, {"votes": 4}, {"votes": 4, "max_per_candidate": 2}])
     chosen_options = {name: value for name, value in options.items() if rng.random() < 0.3}
     return Question.from_json(fields | chosen_options)
 
@@ -141,6 +152,14 @@ def random_answer(rng: random.Random, question: Question, write_in_chance: float
     if rng.random() < 0.05:
         return SPOILT
     name_count = rng.randint(1, question.max_write_ins) if rng.random() < write_in_chance else 0
+    if question.counting_method.cumulative:
+        rows = [*range(len(question.choices)), *rng.sample(SPELLINGS, name_count)]
+        given = Counter(
+            rng.choices(rows, k=rng.randint(0, question.votes_to_spread)) if rows else ()
+        )
+        votes = {row: min(given[row], question.best) for row in rows}
+        listed = [votes.pop(choice) for choice in range(len(question.choices))]
+        return with_written_votes(listed, votes.items())
     room = min(question.max - name_count, len(question.choices))
     chosen = rng.sample(range(len(question.choices)), rng.randint(0, room))
     return with_written(chosen, rng.sample(SPELLINGS, name_count))
@@ -157,7 +176,10 @@ def random_case(rng: random.Random):
     """Return a count's input for the browser, and Python's results before and after a review."""
     question = random_question(rng)
     write_in_chance = rng.choice([0.1, 0.7])
-    profile = Counter({(SPELLINGS[3],): 1})
+    first_answer = (SPELLINGS[3],)
+    if question.counting_method.cumulative:
+        first_answer = with_written_votes([0] * len(question.choices), [(SPELLINGS[3], 1)])
+    profile = Counter({first_answer: 1})
     weights = rng.choice([[1], [1, 2, 30], [2**60]])
     for _ in range(rng.choice([2, 6, 20])):
         profile[random_answer(rng, question, write_in_chance)] += rng.choice(weights)
@@ -258,6 +280,31 @@ def test_each_written_name_uses_a_choice_and_reveals_the_next_field(page: Page) 
     assert page.evaluate("read()") == "answer-between"
     page.get_by_label("Cyn").uncheck()
     assert page.evaluate("read()") == ["Max", "Zoe"]
+
+
+def test_a_written_name_gets_several_cumulative_votes(page: Page) -> None:
+    question = Question.from_json(ASKED | {"method": "cumulative", "seats": 3})
+    page.evaluate(SHOW_FORM, question.as_json())
+    names = page.get_by_role("textbox")
+    expect(names).to_have_count(1)
+    names.first.fill("Zoe")
+    assert page.evaluate("read()") == "answer-name-votes"
+    for label in ("Another person's name (1)", "Another person's name (1)", "Ben"):
+        page.get_by_role("button", name=f"One vote more: {label}").click()
+    expect(page.get_by_role("status")).to_contain_text("Votes left: 0 of 3")
+    assert page.evaluate("read()") == [0, 1, 0, ["Zoe", 2]]
+    page.get_by_role("spinbutton", name="Votes: Another person's name (2)").fill("1")
+    assert page.evaluate("read()") == "answer-name-votes"
+    names.nth(1).fill("Max")
+    assert page.evaluate("read()") == "answer-votes"
+
+
+def test_a_question_without_a_candidate_asks_for_a_name(page: Page) -> None:
+    page.evaluate(SHOW_FORM, Question.from_json(ASKED | {"choices": []}).as_json())
+    expect(page.get_by_text("Nobody was nominated")).to_be_visible()
+    assert page.evaluate("read()") == []
+    page.get_by_role("textbox", name="Name").fill("Zoe")
+    assert page.evaluate("read()") == ["Zoe"]
 
 
 def test_summary_warns_once_of_a_withdrawn_candidate_who_is_written_in(page: Page) -> None:

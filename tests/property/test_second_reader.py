@@ -64,11 +64,18 @@ def random_answer(rng, question):
     """Return an answer that is often valid, and otherwise nearly so."""
     size = len(question.choices)
     if question.kind == "choosing":
-        chosen = rng.sample(range(size + 1), rng.choice([0, 0, 1, 1, 1, 2, 3]))
+        chosen = rng.sample(range(size + 1), min(size, rng.choice([0, 0, 1, 1, 1, 2, 3])))
         names = rng.sample(
             SPELLINGS, rng.choice([0, 1, 1, 2] if question.write_ins else [0] * 9 + [1])
         )
         return sorted(chosen) + sorted(names)
+    if question.write_ins:
+        names = sorted(rng.sample(SPELLINGS, rng.choice([0, 1, 1, 2])))
+        pairs = [[name, rng.choices([0, 1, 2, 3, True], [1, 12, 6, 2, 0.5])[0]] for name in names]
+        return [
+            *rng.choices([0, 1, 2], [10, 2, 1], k=size),
+            *(names if rng.random() < 0.05 else pairs),
+        ]
     length = rng.choice([0, size - 1, *[size] * 10])
     return rng.choices([-1, 0, 1, 2, 3, True], [1, 12, 5, 6, 0.5, 0.2], k=length)
 
@@ -131,12 +138,17 @@ def test_both_readers_take_the_same_answers_and_get_the_same_result(method):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("method", ["plurality", "approval"])
-def test_both_readers_take_the_same_reviews_and_get_the_same_recount(method):
+@pytest.mark.parametrize("has_candidates", [True, False])
+@pytest.mark.parametrize("method", ["plurality", "approval", "cumulative"])
+def test_both_readers_take_the_same_reviews_and_get_the_same_recount(method, has_candidates):
     rng = random.Random(method)  # noqa: S311 - repeatable cases
     verdicts = Counter()
     for _ in range(CASES * 2):
-        case = Case(rng, random_question(rng, method, write_ins=True))
+        fixed = {"write_ins": True} if has_candidates else {"write_ins": True, "choices": []}
+        case = Case(rng, random_question(rng, method, **fixed))
+        signed = result_of(case.written, case.ballots, *case.facts)
+        lot = seats.tickets(case.written, case.ballots, b"seed")
+        case.compare(count(*case.count_input), signed | seats.winners(case.written, signed, lot))
         spellings = write_ins.spellings_of(case.ballots)
         if not spellings:
             continue
@@ -150,7 +162,8 @@ def test_both_readers_take_the_same_reviews_and_get_the_same_recount(method):
         else:
             with pytest.raises(ValueError, match=r"differs from another|has withdrawn"):
                 recount(case.count_input, dict(accepted))
-    assert min(verdicts[True], verdicts[False]) > 10
+    assert verdicts[True] > 10
+    assert verdicts[False] > 10 or not has_candidates  # most refusals are about listed names
 
 
 @pytest.mark.parametrize("method", ["cumulative", "yes-no-abstain", "approval"])

@@ -155,7 +155,7 @@ def _ask_question(question: Question, title: str, paper: Paper) -> Answer:
         answer = _ask_cumulative_votes(displayed, prompt)
     elif question.kind == "scoring":
         answer = _ask_scores(displayed, prompt)
-    elif not displayed.choices:
+    elif not question.choices:
         answer = _ask_only_names(displayed)
     elif question.write_ins:
         answer = _ask_with_write_ins(displayed, prompt)

@@ -13,7 +13,7 @@ from quorate_record.meetings import card_name
 from support.forgery.forging import record
 from support.sealed.bylaws import ask, ballots
 from support.sealed.electorates import each_of
-from support.sealed.insiders import ANNULS, Deviation, Forgery, forge, signs, unsigned
+from support.sealed.insiders import ANNULS, HOUR, Deviation, Forgery, forge, sets, signs, unsigned
 from support.sealed.memory_cluster import ENDS
 from support.sealed.paper import HALS_CARD, LATE, NOT_DONE, Condominium, WithPaper, marks
 from support.second_reader.ending import Record, files_of
@@ -48,6 +48,31 @@ REVIEW = {
 TIED_REVIEW = REVIEW | {"board": dict.fromkeys(("Yan", "Yan Li"), "Yan Li") | {ASTRAL: ASTRAL}}
 """Without Hal's write-in, Ben ties with Yan Li for the second seat."""
 PADDED = 768
+NEWER_QUESTIONS = (
+    ask("board", "cumulative", seats=3, max_per_candidate=2, write_ins=True),
+    ask("treasurer", "plurality", choices=[], write_ins=True),
+    ask("auditors", "cumulative", choices=[], seats=2, write_ins=True),
+    ask("clerk", "plurality", choices=[], write_ins=True),
+)
+"""Each of them needs version 6."""
+NEWER_VOTES: dict[str, Any] = {
+    "bob": ([2, 0, 0, 0, ["ann", 1]], ["Xi"], [["Wu", 2]], []),
+    "cyd": ([0, 1, 0, 2], [], [["Vi", 1], ["Wu", 1]], ["Mickey"]),
+    "dan": ([0, 0, 0, 0, ["Z. Park", 1], ["Zoe Park", 2]], ["Yan"], [["Vi", 2]], []),
+    "eve": ([0, 0, 0, 0, ["Mickey", 2]], ["yan"], [], []),
+    "flo": ([1, 0, 0, 0, ["Zoe Park", 2]], ["Xi"], [["Uma", 2]], []),
+    "gil": ([0, 2, 1, 0], ["Yan"], [["Vi", 1]], []),
+    "hal": ([0, 0, 1, 0, ["ben", 1]], [], [["Wu", 1]], []),
+    "ivy": ([0, 0, 0, 1, ["Zoe Park", 1]], [], [], []),
+}
+NEWER_REVIEW = {
+    "board": {"Z. Park": "Zoe Park", "Zoe Park": "Zoe Park", "ann": "Ann", "ben": "Ben"},
+    "treasurer": {"Xi": "Xi", "Yan": "Yan", "yan": "Yan"},
+    "auditors": {"Uma": "Uma", "Vi": "Vi", "Wu": "Wu"},
+    "clerk": {},
+}
+"""Bob and Dan exceed the limit for one person. The lot decides twice, and no clerk is left."""
+REVIEWED_US = ENDS + HOUR // 2
 
 
 class WithWriteIns(WithPaper):
@@ -55,6 +80,13 @@ class WithWriteIns(WithPaper):
 
     def ballot_of(self, name: str, *answers: object) -> Any:
         return super().ballot_of(name, *(answers or VOTES[name]))
+
+
+class WithNewerWriteIns(WithPaper):
+    """The same voters, with the questions of version 6."""
+
+    def ballot_of(self, name: str, *answers: object) -> Any:
+        return super().ballot_of(name, *(answers or NEWER_VOTES[name]))
 
 
 class WriteInMeeting(Condominium):
@@ -81,6 +113,7 @@ def reviews(
     alter: Callable[[list[Any]], object] = lambda _: None,
     *,
     before: Deviation = lambda _: None,
+    at_us: int = ENDS,
 ) -> Deviation:
     """Sign a review. `alter` may change its `questions`, and `before` log another row first."""
 
@@ -88,7 +121,7 @@ def reviews(
         questions = review_of(election, accepted)
         alter(questions)
         before(election)
-        signs("write-ins", ENDS, questions=questions)(election)
+        signs("write-ins", at_us, questions=questions)(election)
 
     return deviate
 
@@ -147,6 +180,30 @@ INVALID_NAMES = each_of(
     on_paper("hal", board=["Zoe", "Zoe"]),
     on_paper("ivy", board=[ASTRAL, FULL_WIDTH]),
 )
+STRICT = WRITTEN | {"strict_review": True}
+NEWER = {"by": WithNewerWriteIns, "questions": NEWER_QUESTIONS, "padded": 832}
+COMPLAINTS_US = 60_000_000
+
+
+def confirms_after_review(delay_us: int) -> Deviation:
+    """Review long after the outcome, and confirm `delay_us` after the review."""
+    return each_of(reviews(at_us=REVIEWED_US), sets(confirms_us=REVIEWED_US + delay_us))
+
+
+def spreads(name: str, *board: object) -> Deviation:
+    return marks(name, list(board), [], [], [])
+
+
+INVALID_VOTES = each_of(
+    spreads("ada", 0, 0, 0, 0, "Zoe"),
+    spreads("bob", 0, 0, 0, 0, ["Zoe", 0]),
+    spreads("cyd", 0, 0, 0, 0, ["Zoe", 3]),  # more than `max_per_candidate`
+    spreads("dan", 2, 0, 0, 0, ["Zoe", 2]),  # more than `votes`
+    spreads("eve", 0, 0, 0, ["Zoe", 1]),
+    spreads("flo", 0, 0, 0, 0, ["Zoe", 1], ["Yan", 1]),
+    spreads("hal", 0, 0, 0, 0, ["Zoe", 1, 1]),
+    marks("ivy", [], [["Zoe", 1]], [], []),  # votes where a voter chooses
+)
 HONEST: dict[str, tuple[dict[str | int, Deviation], dict[str, Any]]] = {
     "a write-in wins": ({"announcement": DEE, "publish": reviews()}, WRITTEN),
     "a new name ties": ({"announcement": DEE, "publish": reviews(TIED_REVIEW)}, WRITTEN),
@@ -165,6 +222,23 @@ HONEST: dict[str, tuple[dict[str | int, Deviation], dict[str, Any]]] = {
     ),
     "the longest name": ({"announcement": on_paper("ada", '"' + "ü" * 49)}, PUBLISHED),
     "invalid written names": ({"announcement": INVALID_NAMES}, WRITTEN),
+    "version 5 is confirmed right after its review": (
+        {"announcement": DEE, "publish": confirms_after_review(0)},
+        WRITTEN,
+    ),
+    "version 6 waits for complaints about its review": (
+        {"announcement": DEE, "publish": confirms_after_review(COMPLAINTS_US)},
+        STRICT,
+    ),
+    "written names get cumulative votes": (
+        {"announcement": DEE, "publish": reviews(NEWER_REVIEW)},
+        NEWER,
+    ),
+    "cumulative write-ins await their review": (
+        {"announcement": DEE},
+        NEWER | {"until": "publish"},
+    ),
+    "invalid votes for written names": ({"announcement": INVALID_VOTES}, NEWER),
 }
 """The arguments of `forge` for records that keep the rules."""
 
@@ -202,6 +276,18 @@ WRONG = {
     "a review invents votes": invalid("counted wrongly", changes_result(counts=[9, 8])),
     "a review hides void votes": invalid("counted wrongly", changes_result(void=0)),
     "a review steers the lot": invalid("counted wrongly", reviews(TIED_REVIEW, steers_the_lot)),
+    "version 6 is confirmed too soon after its review": Forgery(
+        "complaints may still come",
+        "action-wrong",
+        {"announcement": DEE, "publish": confirms_after_review(COMPLAINTS_US - 1)},
+        STRICT,
+    ),
+    "version 6 gives a listed name to somebody else": Forgery(
+        "own name for somebody else",
+        "action-wrong",
+        {"announcement": DEE, "publish": accepts_for_board("ann", "Ben")},
+        STRICT | {"until": "publish"},
+    ),
 }
 """Records that each break one rule."""
 

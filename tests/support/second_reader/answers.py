@@ -33,9 +33,20 @@ def write_in_fields(question: Any) -> int:
     return int(min(question.get("seats", 1), question["max"], 20))
 
 
+def written_with_votes(answer: Any) -> list[tuple[str, int]]:
+    """Return the written names of an answer, each with its votes."""
+    written = list[tuple[str, int]]()
+    for entry in answer or ():
+        if isinstance(entry, str):
+            written.append((entry, 1))
+        elif isinstance(entry, list) and len(entry) == 2 and isinstance(entry[0], str):
+            written.append((entry[0], entry[1]))
+    return written
+
+
 def written_in(answer: Any) -> list[str]:
     """Return the written names of an answer."""
-    return [name for name in answer or () if isinstance(name, str)]
+    return [name for name, _ in written_with_votes(answer)]
 
 
 def check_name(name: str) -> None:
@@ -50,8 +61,10 @@ def check_limits(question: Any) -> None:
     most = size
     if "write_ins" in question:
         must(question["write_ins"] is True, "write_ins")
-        must(question["method"] in ("plurality", "approval"), "write_ins under another method")
+        takes_names = question["method"] in ("plurality", "approval", "cumulative")
+        must(takes_names, "write_ins under another method")
         most += question.get("seats", 1)
+    must(size or "write_ins" in question, "no choices")
     must(question["min"] <= min(question["max"], size + 20) and question["max"] <= most, "max")
     methods = {
         "votes": "cumulative",
@@ -77,7 +90,8 @@ def named_by(question: Any, answer: Any) -> dict[int, int]:
     if answer in ([], SPOILT):
         return {}
     if question["method"] == "cumulative":
-        return {choice: votes for choice, votes in enumerate(answer) if votes}
+        listed = answer[: len(question["choices"])]
+        return {choice: votes for choice, votes in enumerate(listed) if votes}
     if question["method"] in SCORING:
         return {choice: score for choice, score in enumerate(answer) if score != -1}
     return {choice: 1 for choice in answer if not isinstance(choice, str)}
@@ -95,7 +109,7 @@ def check_answer(question: Any, answer: Any) -> None:
         return
     if has_number_for_each(question):
         _check_numbers(question, answer)
-        named = len(named_by(question, answer))
+        named = len(named_by(question, answer)) + len(written_in(answer))
     elif question["method"] in RANKING:
         named = len(_ranked(question, answer))
     else:
@@ -111,8 +125,12 @@ def _check_ascending(question: Any, choices: Any) -> None:
 
 
 def _check_chosen(question: Any, answer: Any) -> None:
-    names = written_in(answer)
+    names = [entry for entry in answer if isinstance(entry, str)]
     _check_ascending(question, answer[: len(answer) - len(names)])
+    _check_names(question, names)
+
+
+def _check_names(question: Any, names: list[str]) -> None:
     must(names == sorted(set(names)) and len(names) <= write_in_fields(question), "written names")
     for name in names:
         check_name(name)
@@ -128,8 +146,14 @@ def _ranked(question: Any, answer: Any) -> list[int]:
 
 
 def _check_numbers(question: Any, answer: Any) -> None:
+    size = len(question["choices"])
+    pairs = written_with_votes(answer[size:])
+    must(len(answer) == size + len(pairs), "a number for each choice")
+    must(all(isinstance(entry, list) for entry in answer[size:]), "a name without its votes")
+    _check_names(question, [name for name, _ in pairs])
+    answer = [*answer[:size], *(votes for _, votes in pairs)]
     must(all(type(number) is int for number in answer), "integers")
-    must(len(answer) == len(question["choices"]), "a number for each choice")
+    must(all(votes >= 1 for votes in answer[size:]), "a name without a vote")
     lowest = 0 if question["method"] == "cumulative" else -1
     must(lowest <= min(answer) and max(answer) <= highest(question), "a score")
     if question["method"] == "cumulative":
@@ -143,7 +167,9 @@ def packed(question: Any, answer: Any) -> bytes:
     if answer == SPOILT:
         return b"\xff\xff"
     if has_number_for_each(question):
-        return bytes(number + 1 for number in answer)
+        numbers = bytes(number + 1 for number in answer[: len(question["choices"])])
+        pairs = written_with_votes(answer)
+        return numbers + b"".join(bytes([255, votes]) + name.encode() for name, votes in pairs)
     names = [b"\xff" + name.encode() for name in written_in(answer)]
     return bytes(list(named_by(question, answer))) + b"".join(names)
 
@@ -151,7 +177,8 @@ def packed(question: Any, answer: Any) -> bytes:
 def longest_answer(question: Any) -> Any:
     size = len(question["choices"])
     if question["method"] == "cumulative":
-        return [highest(question)] * size
+        pair = ["a" * NAME_BYTES, highest(question)]
+        return [highest(question)] * size + [pair] * write_in_fields(question)
     if question["method"] in SCORING:
         scored = question["max"] if highest(question) >= 100 else question["min"]
         return [highest(question)] * scored + [-1] * (size - scored)

@@ -30,7 +30,7 @@ from support.second_reader.basis import (
     tag,
     u,
 )
-from support.second_reader.rules import is_about_presence, is_new, needs_version_5
+from support.second_reader.rules import is_about_presence, is_new, newer_versions
 from support.second_reader.shapes import DEFINITION, WITH_ELECTORATE
 
 
@@ -104,9 +104,7 @@ class Beginning:
         unit = d.get("weight_unit", "0.1")
         must(re.fullmatch(r"0\.0{0,8}1|1/[1-9][0-9]{0,8}", unit) and unit != "1/1", "weight_unit")
         version = 4 if newest else 3 if new else 1 + ("other_cas" in d)
-        if any(map(needs_version_5, d["questions"])):
-            version = 5
-        must(d["version"] == version, "another version")
+        must(d["version"] in (newer_versions(d["questions"]) or [version]), "another version")
         for question in d["questions"]:
             answers.check_limits(question)
         must(sum(map(answers.write_in_fields, d["questions"])) <= 100, "too many write-in fields")

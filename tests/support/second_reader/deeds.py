@@ -20,6 +20,7 @@ from support.second_reader.basis import (
 )
 from support.second_reader.rules import candidates
 from support.second_reader.shapes import ACTS, BY_NODE, CALLS, CLUSTERS, ROW
+from support.second_reader.write_ins import check_listed_names
 
 
 class Deeds(Ballots):
@@ -36,6 +37,7 @@ class Deeds(Ballots):
         self.withdrawn: dict[str, list[int]] = {name: [] for name in self.questions}
         self.decided: set[str] = set()  # by a casting vote
         self.reviews: dict[str, Any] = {}  # of write-ins, by question id
+        self.reviewed_at = 0  # stays 0 before version 6
         self.notices, self.disputed = 0, set[int]()
         self.marks: list[int] = []
         self.days = self.d["opening_days"]
@@ -121,7 +123,7 @@ class Deeds(Ballots):
         must(said["vote"] in ("yes", "no") and said["question"] not in self.decided, "which vote")
         self.decided.add(said["question"])
 
-    def on_write_ins(self, _: Any, said: Any) -> None:
+    def on_write_ins(self, row: Any, said: Any) -> None:
         must(self.outcome_row and self.final is None, "a review at another time")
         must(not self.reviews, "a second review")
         results = parse(self.files["outcome.json"])["questions"]
@@ -129,6 +131,10 @@ class Deeds(Ballots):
         reviewed = [review["question"] for review in said["questions"]]
         must(reviewed and reviewed == expected, "the questions of a review")
         self.reviews = dict(zip(reviewed, said["questions"], strict=True))
+        if self.d["version"] >= 6:
+            self.reviewed_at = row["at"]
+            for question_id, review in self.reviews.items():
+                check_listed_names(self.questions[question_id], review["accepted"])
 
     def is_voting(self, row: Any) -> bool:
         is_over = self.closed or self.state & {"close-early", "paper-done"}
@@ -241,7 +247,8 @@ class Deeds(Ballots):
         if self.final is None:
             published = self.outcome_row
             must(published and said["hash"] == published["object"]["hash"], "what is confirmed")
-            must(row["at"] >= published["at"] + self.d["complaints"] * 10**6, "confirmed too early")
+            start = max(published["at"], self.reviewed_at)
+            must(row["at"] >= start + self.d["complaints"] * 10**6, "confirmed too early")
             self.final = row
 
     def on_annul(self, row: Any, _: Any) -> None:

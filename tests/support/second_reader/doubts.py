@@ -26,13 +26,14 @@ class Doubt:
         if "write_ins" in question:
             choices = [*question["choices"], *write_ins.get("names", []), UNLISTED]
             question = question | {"choices": choices}
-            result = result | {"counts": [*result["counts"], 0]}
+            result = result | {"counts": [*result.get("counts", []), 0]}
         self.q = question
         self.r = result
         self.people = (withheld, uncounted)
         self.w, self.u = (each[question.get("weighted", True)] for each in self.people)
         unreviewed = 0 if "moved" in write_ins else int(write_ins.get("answers", 0))
         self.v = self.w + self.u + unreviewed
+        self.written_votes = int(write_ins["votes"]) if unreviewed else 0
         self.seats = question.get("seats", 1)
         self.method, self.names = question["method"].partition("/")[0], question["choices"]
         self.counts = [int(each) for each in result.get("counts", [])]
@@ -101,6 +102,8 @@ class Doubt:
             if has_rivals and against < least:
                 return False
         more = self.v * (highest(self.q) if self.method in ("score", "cumulative") else 1)
+        if self.method == "cumulative":
+            more = min(more, (self.w + self.u) * highest(self.q) + self.written_votes)
         blank = [-1] if majority and majority.get("of") in WITH_VOID else []
         for choice in self.standing + blank:
             counts = self.trial(choice, more)

@@ -5,7 +5,7 @@ from fractions import Fraction
 from math import ceil, floor
 from typing import Any, NamedTuple
 
-from support.second_reader.answers import ABSTAIN, NO, YES, named_by, written_in
+from support.second_reader.answers import ABSTAIN, NO, YES, named_by, written_in, written_with_votes
 from support.second_reader.seats import fill
 
 OLD_METHODS = {
@@ -36,6 +36,20 @@ def is_new(question: Any) -> bool:
 
 def needs_version_5(question: Any) -> bool:
     return question["method"] == "cumulative" or bool({"max_yes", "write_ins"} & set(question))
+
+
+def needs_version_6(question: Any) -> bool:
+    is_new_kind = question["method"] == "cumulative" or not candidates(question)
+    return "write_ins" in question and is_new_kind
+
+
+def newer_versions(questions: Any) -> list[int]:
+    """Return the versions that a definition may have, if its questions need 5 or 6."""
+    if any(map(needs_version_6, questions)):
+        return [6]
+    if any("write_ins" in question for question in questions):
+        return [5, 6]
+    return [5] if any(map(needs_version_5, questions)) else []
 
 
 def is_about_presence(question: Any) -> bool:
@@ -92,6 +106,7 @@ def result_of(
     weighted = question.get("weighted", True)
     fields = totals_of(question, answers, withdrawn)
     counts = fields["counts"]
+    fields["counts"] = counts or None
     valid = fields["valid"]
     fields["valid"] = None if valid == sum(counts) else valid
     is_motion = question["method"] == "motion"
@@ -147,7 +162,7 @@ def totals_of(question: Any, answers: Any, withdrawn: Collection[int]) -> dict[s
         names = written_in(answer)
         if names:
             write_ins["answers"] += votes
-            write_ins["votes"] += votes * len(names)
+            write_ins["votes"] += votes * sum(given for _, given in written_with_votes(answer))
         if answer == []:
             blank += votes
         elif named.keys().isdisjoint(standing) and not names:

@@ -26,7 +26,7 @@ def _counted(data: bytes) -> bytes:
 
 def qualified(question: Any, result: Any) -> list[int]:
     """Return the candidates who may get a seat, by their votes and then in ballot order."""
-    counts = result["counts"]
+    counts = result["counts"] or []
     names = question["choices"]
     none = question.get("none_of_the_above")
     against = counts[names.index(none)] if none else 0

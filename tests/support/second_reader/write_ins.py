@@ -5,7 +5,14 @@ from itertools import pairwise
 from typing import Any
 
 from support.second_reader import seats
-from support.second_reader.answers import SPOILT, check_name, named_by, written_in
+from support.second_reader.answers import (
+    SPOILT,
+    check_name,
+    highest,
+    named_by,
+    written_in,
+    written_with_votes,
+)
 from support.second_reader.basis import must
 from support.second_reader.rules import People, result_of
 
@@ -36,6 +43,15 @@ def check_review(
     must(all(key_of(text) not in gone for pair in accepted for text in pair), "withdrawn")
 
 
+def check_listed_names(question: Any, accepted: Any) -> None:
+    """Check the further rule of version 6."""
+    must(all(len(pair) == 2 for pair in accepted), "a spelling and its name")
+    listed_keys = set(map(key_of, question["choices"]))
+    for spelling, name in accepted:
+        is_listed = key_of(spelling) in listed_keys
+        must(not is_listed or key_of(name) == key_of(spelling), "a listed name is given away")
+
+
 def new_names(question: Any, accepted: Any) -> dict[str, str]:
     """Return the new names in their order, each with its first accepted spelling."""
     names = dict[str, str]()
@@ -59,19 +75,29 @@ def recount(
     longer = question | {"choices": [*question["choices"], *names]}
     choice_of = {spelling: longer["choices"].index(name) for spelling, name in accepted}
     moved = [0] * len(longer["choices"])
+    is_cumulative = question["method"] == "cumulative"
     reviewed = list[tuple[Any, int]]()
     for answer, weight in answers:
-        if not written_in(answer):
+        if answer in ([], SPOILT):
             reviewed.append((answer, weight))
             continue
-        chosen = named_by(question, answer).keys()
-        meant = {choice_of[name] for name in written_in(answer) if name in choice_of}
-        for choice in meant - chosen:
-            moved[choice] += weight if question.get("weighted", True) else 1
-        reviewed.append((sorted(chosen | meant) or SPOILT, weight))
+        before = named_by(question, answer)
+        given = [before.get(choice, 0) for choice in range(len(moved))]
+        for spelling, votes in written_with_votes(answer):
+            if spelling in choice_of:
+                given[choice_of[spelling]] += votes
+        given = [min(votes, highest(question) if is_cumulative else 1) for votes in given]
+        counted_weight = weight if question.get("weighted", True) else 1
+        for choice, votes in enumerate(given):
+            moved[choice] += (votes - before.get(choice, 0)) * counted_weight
+        chosen = [choice for choice, votes in enumerate(given) if votes]
+        if not chosen:
+            reviewed.append((SPOILT, weight))
+        else:
+            reviewed.append((given if is_cumulative else chosen, weight))
     fields = result_of(longer, reviewed, *facts, **presence)
-    before = result_of(question, answers, *facts, **presence)["write_ins"]
-    fields["write_ins"] = before | {"moved": moved, "names": list(names)}
+    signed = result_of(question, answers, *facts, **presence)["write_ins"]
+    fields["write_ins"] = signed | {"moved": moved, "names": list(names)}
     spellings = spellings_of(answers)
     numbers = [*range(listed), *(listed + spellings.index(first) for first in names.values())]
     return fields | seats.winners(longer, fields, seats.tickets(question, answers, seed, numbers))

@@ -165,6 +165,15 @@ MAKERS = {
             ("-invalid", "invalid written names"),
         )
     },
+    **{
+        f"version-6{ending}": partial(written_in.honest_record, name)
+        for ending, name in (
+            ("", "written names get cumulative votes"),
+            ("-unreviewed", "cumulative write-ins await their review"),
+            ("-invalid", "invalid votes for written names"),
+            ("-complaints", "version 6 waits for complaints about its review"),
+        )
+    },
 }
 INVALID = {
     "invalid-row-signed": lambda: forge(

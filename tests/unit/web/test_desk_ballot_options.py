@@ -14,7 +14,8 @@ from quorate_web.desk.fields import FormError
 from support.fakes.fake_admin_cluster import OfficeStandIn
 from support.pages.election_form import shown
 
-HERE = "http://127.0.0.1"
+HERE = "http://127.0.0.1"from quorate_web.desk.elections.election_form import fields_of, with_proposed_complaints
+
 BOARD = {"text": "Who?", "choices": "Ann\nBen\nCyn\nDee\nEli", "seats": "3"}
 EVERY_FIELD = {"votes": "6", "max_per_candidate": "2", "limits_yes": "yes", "max_yes": "4"}
 CUMULATIVE = {"method": "cumulative"}
@@ -117,7 +118,7 @@ def test_reopened_question_keeps_its_write_ins_and_follows_the_seats(method, mos
 
 def test_write_ins_with_another_method_are_refused_at_their_box():
     with pytest.raises(FormError) as raised:
-        read_questions([BOARD | CUMULATIVE | {"write_ins": "yes"}])
+        read_questions([BOARD | {"method": "score", "write_ins": "yes"}])
     assert raised.value.errors[0].field == "q0.write_ins"
 
 
@@ -139,3 +140,40 @@ def test_summary_of_a_draft_states_its_write_ins(desk):
     typed |= {f"q0.{name}": value for name, value in BOARD.items()}
     summary = desk.post("/draft/write", data={**shown(desk.get("/draft/new").text), **typed}).text
     assert "Voters may write in other names." in summary
+
+
+def held_election(question, **typed):
+    election = {"title": "All", "name": "all", "groups": "g", "ends": "2100-01-01T00:00"}
+    fields = election | {"zone": "UTC", "sealed": "officer"} | typed
+    filled = {name: [value] for name, value in fields.items()}
+    written, _ = read_form(with_questions(filled, [question]))
+    return written
+
+
+@pytest.mark.parametrize(
+    ("write_ins", "typed", "seconds"),
+    [("yes", "", 24 * 3600), ("yes", "0", 0), ("yes", "2h", 7200), ("", "", 0), ("", "2h", 7200)],
+)
+def test_key_holder_gets_24_hours_for_complaints_if_there_are_write_ins(write_ins, typed, seconds):
+    written = held_election(BOARD | {"write_ins": write_ins}, held_complaints=typed)
+    assert written.sealed.complaints == seconds
+    shown = fields_of(written.name, written.definition, "UTC", written.sealed)
+    assert shown.get("held_complaints", [""]) == [typed]
+
+
+def test_copy_of_an_election_without_time_for_complaints_is_proposed_some():
+    earlier = held_election(BOARD | {"write_ins": "yes"}, held_complaints="0")
+    assert with_proposed_complaints(earlier.sealed, earlier.definition).complaints == 24 * 3600
+
+
+def test_mistyped_time_for_complaints_is_refused_at_its_field():
+    with pytest.raises(FormError) as raised:
+        held_election(BOARD | {"write_ins": "yes"}, held_complaints="soon")
+    assert raised.value.errors[0].field == "held_complaints"
+
+
+def test_cumulative_question_with_write_ins_and_no_candidate_survives_the_form():
+    written = held_election(BOARD | CUMULATIVE | {"write_ins": "yes", "choices": ""})
+    shown = fields_of(written.name, written.definition, "UTC", written.sealed)
+    assert written.definition.questions[0].choices == ()
+    assert read_form(shown)[0].definition.questions == written.definition.questions

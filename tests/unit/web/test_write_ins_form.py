@@ -62,7 +62,7 @@ def test_instructions_do_not_call_seats_empty_that_write_ins_can_fill():
 
 def test_review_points_out_a_written_name_that_is_listed_or_withdrawn():
     summary = summarize_answer(ask(seats=3), ("BEN", "Zoe", "ann"), withdrawn=[1])
-    assert summary.written == [("BEN", 1), ("Zoe", None), ("ann", 0)]
+    assert summary.written == (("BEN", 1, 1), ("Zoe", None, 1), ("ann", 0, 1))
     assert summary.withdrawn == ["Ben"]
 
 

@@ -504,7 +504,7 @@ def _summarize_choices(question: Question, answer: Answer) -> AnswerSummary:
     return AnswerSummary(question, lines, 0, written=_summarize_names(question, answer))
 
 
-def _summarize_names(question: Question, answer: Answer) -> tuple[WrittenName, ...]:
+def _summarize_names(question: Question, answer: Answer) -> Sequence[WrittenName]:
     listed = {name.casefold(): choice for choice, name in enumerate(question.choices)}
     return tuple(
         WrittenName(name, listed.get(name.casefold()), votes)

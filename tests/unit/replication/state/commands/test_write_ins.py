@@ -75,6 +75,29 @@ def test_draft_with_a_question_of_version_4_needs_format_8(question):
 
 
 @pytest.mark.parametrize(
+    "question",
+    [
+        Question("q", "?", ("Ann",), "cumulative", write_ins=True),
+        Question("q", "?", (), "plurality", write_ins=True),
+    ],
+)
+def test_draft_with_a_question_of_version_5_needs_format_9(question):
+    action = draft(define(question)).act
+    state = Machine().state
+
+    assert needs_newer_format(state, action, DataFormat.V8)
+    assert not needs_newer_format(state, action, DataFormat.V9)
+
+
+@pytest.mark.parametrize(("version", "is_too_new"), [(5, False), (6, True)])
+def test_sealed_definition_of_version_6_needs_format_9(version, is_too_new):
+    action = act("announce", election="A" * 43).act
+    action.attachment = b'{"definition":{"version":%d}}' % version
+
+    assert needs_newer_format(Machine().state, action, DataFormat.V8) == is_too_new
+
+
+@pytest.mark.parametrize(
     "written", [b'[[ "Zoe"]]', b'[["Zo\\u0065"]]', b'[["Zoe\xff"]]', b'"Zoe"', b"[0]", b"[false]"]
 )
 def test_vote_with_a_written_name_must_be_canonical_and_its_error_has_no_name(written):
