@@ -12,6 +12,7 @@ from enum import IntEnum
 from typing import Self, TypeVar
 
 from quorate_client.errors import Unknown
+from quorate_common.messages import Message
 from quorate_counting.decision import check_quorum
 from quorate_counting.definition import Definition
 from quorate_counting.result import QuorumCheck
@@ -593,7 +594,7 @@ class WrittenElection:
 
     `attachments` has the photos and long statements to upload with it, by hash.
     `ignores_weights` says that its file has `weighted = false`, which a definition cannot tell from
-    the default.
+    the default. `warnings` are about the way its file is written.
     """
 
     name: str
@@ -603,6 +604,7 @@ class WrittenElection:
         default_factory=dict[str, bytes], compare=False, repr=False
     )
     ignores_weights: bool = field(default=False, compare=False, repr=False)
+    warnings: Sequence[Message] = field(default=(), compare=False, repr=False)
 
 
 def count_ballot_changes(election: Election) -> int:

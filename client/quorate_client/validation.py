@@ -22,7 +22,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from google.protobuf.timestamp_pb2 import Timestamp
 
 from quorate_client.errors import local_error
-from quorate_counting.answer_words import check_answer_order, misplaced
+from quorate_counting.answer_words import check_answer_order, describe_unsure, misplaced, unsure
 from quorate_counting.questions import Question, QuestionError
 from quorate_proto.signing.encoding import to_json
 
@@ -71,6 +71,15 @@ def answer_order(questions: Iterable[Question]) -> None:
                 code="answers-misplaced",
                 choice=misplaced(question)[0].name,
             ) from None
+
+
+def answer_warnings(questions: Iterable[Question]) -> tuple[str, ...]:
+    """Return a warning for each question with an answer that only its position explains."""
+    return tuple(
+        f"question {number}: {describe_unsure(question)}; if that is wrong, change the order"
+        for number, question in enumerate(questions, 1)
+        if unsure(question)
+    )
 
 
 def flag(value: object, name: str) -> bool:

@@ -5,22 +5,17 @@ choice is yes, whatever it is called. So the choices ["Nein", "Ja"] would turn t
 Nodes refuse a misplaced word only if it is one of the few that `questions.meaning_of` knows. The
 program that signs a definition checks the words of all languages, with this module.
 
-A *sure* word, such as "Aye", has only one meaning. A *likely* word, such as "Approve", may mean
-something else in some questions. The lists of both are in `vocabulary/`.
+A *sure* word, such as "Aye", has only one meaning. `vocabulary/` lists those. Any other answer is
+*unsure*: nothing is guessed about it, and the officer is asked to name its meaning.
 """
 
 import re
-from collections.abc import Sequence
-from functools import cache
 from typing import NamedTuple
 
 from quorate_counting.questions import MOTION_CHOICES, YES_NO_GRADES, Question, QuestionError
 from quorate_counting.vocabulary import Words
 
-# Templates for `Words`, in which `<answers.yes>` stands for any word in that list of the
-# vocabulary. `_load_words` replaces `{answer}` with "yes", "no" or "abstain".
-_SURE_WORDS = "<answers.{answer}>"
-_LIKELY_WORDS = "<answers.likely_{answer}>"
+_SURE_WORDS = {answer: Words(f"<answers.{answer.lower()}>") for answer in MOTION_CHOICES}
 _CLAUSE_END = re.compile(r"[,:;(/]| [-\N{EN DASH}\N{EM DASH}] ")
 _BEFORE_WORDS = re.compile(r"[\W\d_]*(?:[A-Ca-c][.)] )?")  # a number, a letter or an emoji
 _UP_TO_LAST_LETTER = re.compile(r".*[^\W\d_]", re.DOTALL)
@@ -36,13 +31,8 @@ class Reading(NamedTuple):
 def meaning_of(text: str) -> str:
     """Return "Yes", "No" or "Abstain" for a word that has just that meaning, else ""."""
     word = text.strip(" .!¡\N{NO-BREAK SPACE}")
-    return _pick_only_meaning(_find_meanings(_SURE_WORDS, word))
-
-
-def likely_meaning(name: str) -> str:
-    """Return a meaning as `meaning_of` does, and also for "Yes, raise it" or "Approve"."""
-    clause = _extract_first_clause(name)
-    return meaning_of(clause) or _pick_only_meaning(_find_meanings(_LIKELY_WORDS, clause))
+    meanings = [answer for answer, words in _SURE_WORDS.items() if word in words]
+    return meanings[0] if len(meanings) == 1 else ""
 
 
 def sure_meaning(name: str) -> str:
@@ -65,27 +55,28 @@ def readings(question: Question) -> list[Reading]:
     return []
 
 
+def named_answers(question: Question) -> dict[str, str]:
+    """Return the answers under the keys "yes", "no" and "abstain", as far as it has them."""
+    names = {reading.counts_as: reading.name for reading in readings(question)}
+    return {answer.lower(): names[answer] for answer in MOTION_CHOICES if answer in names}
+
+
 def misplaced(question: Question) -> list[Reading]:
-    """Return the answers that count as something other than they say.
+    """Return the answers that surely count as something other than they say."""
+    return [reading for reading in unsure(question) if sure_meaning(reading.name)]
 
-    A sure word in the wrong position is enough, and so are two likely ones. One likely word is not:
-    "Reject" may be the yes to "Shall we reject the appeal?".
-    """
-    doubtful_readings = doubtful(question)
-    if len(doubtful_readings) > 1:
-        return doubtful_readings
+
+def unsure(question: Question) -> list[Reading]:
+    """Return the answers that are not a sure word for what they count as."""
     return [
-        reading for reading in doubtful_readings if meaning_of(_extract_first_clause(reading.name))
+        reading for reading in readings(question) if sure_meaning(reading.name) != reading.counts_as
     ]
 
 
-def doubtful(question: Question) -> list[Reading]:
-    """Return the answers that may count as something other than they say."""
-    return [
-        reading
-        for reading in readings(question)
-        if likely_meaning(reading.name) not in {"", reading.counts_as}
-    ]
+def describe_unsure(question: Question) -> str:
+    """Return the beginning of a warning about a question's unsure answers."""
+    clauses = [f"{reading.name!r} counts as {reading.counts_as}" for reading in unsure(question)]
+    return f"by position alone, {', '.join(clauses)}"
 
 
 def answers_field(question: Question) -> str:
@@ -115,18 +106,3 @@ def _extract_first_clause(name: str) -> str:
         return clause  # "No 5" is no answer
     words = _UP_TO_LAST_LETTER.match(clause)
     return words[0] if words else ""
-
-
-def _find_meanings(template: str, text: str) -> list[str]:
-    """Return the answers whose list of words has the text."""
-    return [answer for answer in MOTION_CHOICES if text in _load_words(template, answer)]
-
-
-@cache
-def _load_words(template: str, answer: str) -> Words:
-    return Words(template.format(answer=answer.lower()))
-
-
-def _pick_only_meaning(meanings: Sequence[str]) -> str:
-    """Return the one meaning. A word with two is treated like an unknown one."""
-    return meanings[0] if len(meanings) == 1 else ""

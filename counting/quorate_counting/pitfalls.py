@@ -10,7 +10,7 @@ In the patterns below, `<table.key>` stands for any entry of that list in `vocab
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cache
 
-from quorate_counting.answer_words import doubtful, likely_meaning
+from quorate_counting.answer_words import sure_meaning
 from quorate_counting.decision import check_quorum
 from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
@@ -42,7 +42,6 @@ def find_pitfalls(definition: Definition, weights: Mapping[int, int]) -> Iterato
     entitled = Headcount(voters=sum(weights.values()), weight=total_weight)
     questions = definition.questions
     for number, question in enumerate(questions, 1):
-        yield from _check_answer_positions(number, question)
         if question.counting_method.is_motion:
             yield from _check_weak_majority(number, question)
         else:
@@ -61,18 +60,6 @@ def find_pitfalls(definition: Definition, weights: Mapping[int, int]) -> Iterato
             "voters have different weights on the roll, and this election ignores them; write "
             "weighted = true to count them, or weighted = false for one vote each",
             code="weights-ignored",
-        )
-
-
-def _check_answer_positions(number: int, question: Question) -> Iterator[Pitfall]:
-    """Warn of answers whose words may not mean what their position makes them."""
-    for reading in doubtful(question):
-        yield Pitfall(
-            f"question {number}: {reading.name!r} counts as {reading.counts_as}, because of its "
-            "position; if that is wrong, change the order",
-            code="answer-doubtful",
-            number=number,
-            choice=reading.name,
         )
 
 
@@ -102,10 +89,10 @@ def _check_disguised_motion(number: int, question: Question) -> Iterator[Pitfall
 
 
 def _guess_meaning(choice: str, choices: Sequence[str]) -> str:
-    """Return a choice's likely meaning. Beside "Voor" and "Tegen", "Blanco" is not a person."""
-    if choice in _BLANK and {"Yes", "No"} <= set(map(likely_meaning, choices)):
+    """Return a choice's meaning. Beside "Voor" and "Tegen", "Blanco" is not a person."""
+    if choice in _BLANK and {"Yes", "No"} <= set(map(sure_meaning, choices)):
         return "Abstain"
-    return likely_meaning(choice)
+    return sure_meaning(choice)
 
 
 def _check_disguised_vacancy(number: int, question: Question) -> Iterator[Pitfall]:

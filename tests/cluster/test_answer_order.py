@@ -96,6 +96,48 @@ def test_unknown_words_are_shown_with_their_reading(run):
     assert reading in run(f"meeting create {meeting_file('kokous', UNKNOWN)}")
 
 
+@pytest.mark.parametrize("terms", [PLAIN, 'key_holder = "officer"\n'])
+def test_unknown_words_get_a_warning_until_they_are_named(run, terms):
+    file = election_file("unsure", UNKNOWN, terms)
+    printed = run(f"election draft {file}")
+    assert "warning: question 1: by position alone, 'Kyllä' counts as Yes" in printed
+    assert 'yes = "Kyllä" no = "Ei"' in printed
+    named = file.read_text("utf-8").replace(f"choices = {UNKNOWN}", 'yes = "Kyllä"\nno = "Ei"')
+    file.write_text(named, "utf-8")
+    assert "position" not in run(f"election draft {file}")
+
+
+@pytest.mark.usefixtures("run")
+def test_a_program_is_warned_of_unknown_words_unless_it_has_checked_them(client):
+    definition = read_election_file(election_file("program", UNKNOWN)).definition
+    [warning] = client.put_draft("program", definition).warnings
+    assert "'Kyllä' counts as Yes" in warning
+    assert not client.put_draft("checked", definition, answers_checked=True).warnings
+
+
+def test_a_meetings_answers_are_named_by_options(run):
+    assert "warning: liitto-1: by position" in run(
+        f"meeting create {meeting_file('liitto', UNKNOWN)}"
+    )
+    listed = run("meeting add liitto Merge? --method motion --candidate Keep --candidate Merge")
+    assert "name them with --yes-answer and --no-answer" in listed
+    named = run("meeting reword liitto 2 --yes-answer Merge --no-answer Keep")
+    assert "Merge counts as Yes. Keep counts as No." in named
+    assert "position" not in named
+    assert "Stay counts as No." in run("meeting reword liitto 2 --no-answer Stay")
+    assert "--no-answer" in run("meeting add liitto Sell? --yes-answer Sell", 2)
+
+
+def test_a_show_of_hands_refuses_a_word_that_could_mean_either_answer(run):
+    file = meeting_file("fusion", '["Against the merger", "For the merger"]')
+    run(f"meeting create {file}")
+    run("meeting begin fusion")
+    run("meeting check-in fusion Ada Bob")
+    assert "--total" in run("meeting hands fusion 1 --for 2 --yes", 2)
+    assert "Rejected" in run("meeting hands fusion 1 --total 'For the merger=2' --yes")
+    run("meeting end fusion --yes")
+
+
 def test_an_older_draft_is_not_announced_and_an_older_election_warns(run, client, folder):
     with as_older_release():
         drafting.save_draft(client, folder, read_election_file(election_file("old", WRONG)))

@@ -196,8 +196,8 @@ def test_a_member_list_gets_the_same_suggestions_and_notes(words):
     "choices",
     [
         ["Voor", "Tegen", "Blanco"],
-        ["Pour", "Contre", "Ne se prononce pas"],
-        ["Estoy de acuerdo", "No estoy de acuerdo", "En blanco"],
+        ["Pour", "Contre", "Blanc"],
+        ["A favor", "En contra", "En blanco"],
     ],
 )
 def test_a_blank_beside_yes_and_no_is_an_abstention(choices):

@@ -36,6 +36,7 @@ from quorate_client import LocalError
 from quorate_client.files.io import write_file
 from quorate_common.files.reading import read_bytes
 from quorate_counting import Question, QuestionError, Result
+from quorate_counting.answer_words import describe_unsure, unsure
 from quorate_counting.formats import (
     MAX_BYTES,
     BallotFileError,
@@ -239,6 +240,7 @@ def count(  # noqa: PLR0913 - one argument per option
             _print_errors(file, error, as_json=as_json)
             continue
         counted += 1
+        _warn_of_unsure_grades(ballots.question, grade_names)
         prefix = "" if is_single_file else f"{file}: "
         command = declaring_command(file, ballots, given.options)
         _print_reading_notes(file, ballots, command, as_json=as_json)
@@ -255,6 +257,11 @@ def count(  # noqa: PLR0913 - one argument per option
         console.print_error(f"error: {refused} of {refused + counted} files were not counted")
     if refused:
         raise typer.Exit(LocalError.exit_code)
+
+
+def _warn_of_unsure_grades(question: Question, given_grades: tuple[str, ...]) -> None:
+    if given_grades and unsure(question):
+        console.warn(f"--grades: {describe_unsure(question)}; the order is no, abstain, yes")
 
 
 def _with_vote_limits(

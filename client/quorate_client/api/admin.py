@@ -12,6 +12,7 @@ node merely calls such an action invalid, so `_check_format` turns that into adv
 import secrets
 from collections.abc import AsyncGenerator, Iterable, Mapping, Sequence
 from contextlib import asynccontextmanager, suppress
+from dataclasses import replace
 from datetime import datetime
 from hashlib import sha256
 from typing import Protocol, TypeVar
@@ -199,11 +200,13 @@ class AdminApi(StatusApi):
         *,
         replaces: bytes = b"",
         act_id: bytes | None = None,
+        answers_checked: bool = False,
     ) -> ActionResult:
         """Save the draft of an election. Only officers see drafts.
 
         To replace a draft, pass its `definition_hash` as `replaces`. Raises LocalError if the
-        words for yes, no and abstain are in the wrong order.
+        words for yes, no and abstain are in the wrong order. Words of unknown meaning count by
+        their position, and get a warning unless you pass `answers_checked`.
         """
         validation.answer_order(definition.questions)
         encoded = to_json(definition.as_json())
@@ -216,7 +219,9 @@ class AdminApi(StatusApi):
         if definition.has_electorate(sealed=True):  # a node before format 6 would call it invalid
             await self._check_format(DataFormat.V6)
         async with self._needing_format_5(needs=definition.version > 1):
-            return await self.submit_action("draft", fields, attachment=encoded, act_id=act_id)
+            result = await self.submit_action("draft", fields, attachment=encoded, act_id=act_id)
+        unsure = () if answers_checked else validation.answer_warnings(definition.questions)
+        return replace(result, warnings=(*result.warnings, *unsure)) if unsure else result
 
     async def drop_draft(
         self, name: str, *, replaces: bytes, act_id: bytes | None = None

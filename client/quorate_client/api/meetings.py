@@ -275,11 +275,13 @@ class MeetingsApi(RollApi, AdminApi):
         replaces: bytes = b"",
         position: int = 0,
         act_id: bytes | None = None,
+        answers_checked: bool = False,
     ) -> VoteResult:
         """Prepare a vote, or reword the one whose draft has the `digest` `replaces` (registrar).
 
         Without a `name`, it is called MEETING-1, MEETING-2 and so on. `position` is its place on
         the agenda, from 1. With 0, a new vote comes last and a reworded one stays.
+        `answers_checked` is as in `put_draft`.
         """
         _check_draft(draft)
         stored_meeting = await self._find_meeting(meeting, act_id)
@@ -310,7 +312,9 @@ class MeetingsApi(RollApi, AdminApi):
                     if item.draft.written == encoded_draft:
                         return VoteResult(ActionOutcome.DONE, name=item.name)
             if result.outcome is not ActionOutcome.NAME_TAKEN:
-                return VoteResult(result.outcome, warnings=result.warnings, name=vote_name)
+                unsure = () if answers_checked else validation.answer_warnings(draft.questions)
+                warnings = (*result.warnings, *unsure)
+                return VoteResult(result.outcome, warnings=warnings, name=vote_name)
         return VoteResult(ActionOutcome.NAME_TAKEN, name=name)
 
     async def delete_vote(self, meeting: str, name: str) -> MeetingResult:

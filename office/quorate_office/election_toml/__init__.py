@@ -16,8 +16,19 @@ from quorate_office.election_toml.formatting import (
     format_election_file,
     question_settings,
 )
-from quorate_office.election_toml.keys import ACCESS_FIELDS, SEALED_FIELDS, TERMS, check_keys
+from quorate_office.election_toml.keys import (
+    ACCESS_FIELDS,
+    ANSWER_FIELDS,
+    SEALED_FIELDS,
+    TERMS,
+    check_keys,
+)
 from quorate_office.election_toml.lines import line_of
+from quorate_office.election_toml.named_answers import (
+    names_answers,
+    unnamed_warning,
+    with_listed_answers,
+)
 from quorate_office.election_toml.parsing import (
     USUAL_PAPER_DAYS,
     parse_draft_table,
@@ -32,6 +43,7 @@ from quorate_office.election_toml.sealed_terms import read_sealed_terms, sealed_
 
 __all__ = [
     "ACCESS_FIELDS",
+    "ANSWER_FIELDS",
     "SEALED_FIELDS",
     "TERMS",
     "USUAL_PAPER_DAYS",
@@ -45,6 +57,7 @@ __all__ = [
     "example",
     "format_election_file",
     "line_of",
+    "names_answers",
     "parse_draft_table",
     "parse_election_table",
     "question_settings",
@@ -55,5 +68,7 @@ __all__ = [
     "read_time",
     "read_toml_file",
     "sealed_table",
+    "unnamed_warning",
+    "with_listed_answers",
     "write_attachments",
 ]

@@ -8,11 +8,12 @@ from typing import cast
 
 from quorate_client import SealedTerms
 from quorate_client.validation import format_duration
+from quorate_counting.answer_words import answers_field, misplaced, named_answers, unsure
 from quorate_counting.definition import Definition
 from quorate_counting.questions import MOTION_CHOICES, YES_NO_GRADES, Question
 from quorate_counting.rules import Quorum
 from quorate_office.election_toml.errors import Table
-from quorate_office.election_toml.keys import ACCESS_FIELDS, TERMS
+from quorate_office.election_toml.keys import ACCESS_FIELDS, ANSWER_FIELDS, TERMS
 from quorate_office.election_toml.sealed_terms import sealed_table
 
 
@@ -31,8 +32,8 @@ def format_election_file(
     settings = definition.as_json()
     if definition.paper_s:
         settings["paper"] = format_duration(timedelta(seconds=definition.paper_s))
-    lines += _format_pairs({key: settings[key] for key in TERMS + ACCESS_FIELDS if key in settings})
-    lines += _format_pairs(sealed_table(sealed))
+    lines += format_pairs({key: settings[key] for key in TERMS + ACCESS_FIELDS if key in settings})
+    lines += format_pairs(sealed_table(sealed))
     quorum = common_quorum(definition.questions)
     if quorum:
         lines.append(f"quorum = {_format_value(quorum.as_json())}")
@@ -49,15 +50,18 @@ def _format_question(question: Question, *, has_common_quorum: bool) -> list[str
     if has_common_quorum:
         del settings["quorum"]
     details = cast("dict[str, Table]", settings.pop("details", {}))
-    leading: Table = {
-        key: settings.pop(key) for key in ("id", "text", "choices") if key in settings
-    }
+    # Only a list can keep the wrong order that an older election may have.
+    if unsure(question) and not misplaced(question):
+        del settings[answers_field(question)]
+        settings |= named_answers(question)
+    leading_keys = ("id", "text", "choices", *ANSWER_FIELDS)
+    leading: Table = {key: settings.pop(key) for key in leading_keys if key in settings}
     lines = ["", "[[questions]]"]
-    lines += _format_pairs(leading)
-    lines += _format_pairs(dict(sorted(settings.items())))
+    lines += format_pairs(leading)
+    lines += format_pairs(dict(sorted(settings.items())))
     for choice, choice_details in details.items():
         lines += ["", f"[questions.details.{_format_key(choice)}]"]
-        lines += _format_pairs(choice_details)
+        lines += format_pairs(choice_details)
     return lines
 
 
@@ -88,7 +92,8 @@ def common_quorum(questions: Sequence[Question]) -> Quorum | None:
     return first if all(question.quorum == first for question in questions) else None
 
 
-def _format_pairs(table: Table) -> list[str]:
+def format_pairs(table: Table) -> list[str]:
+    """Return a line `key = value` for each entry."""
     return [f"{_format_key(key)} = {_format_value(value)}" for key, value in table.items()]
 
 
@@ -102,7 +107,7 @@ def _format_value(value: object) -> str:
     if isinstance(value, int):
         return str(value)
     if isinstance(value, dict):
-        pairs = _format_pairs(cast("Table", value))
+        pairs = format_pairs(cast("Table", value))
         return "{ " + ", ".join(pairs) + " }"
     if isinstance(value, list):
         items = map(_format_value, cast("list[object]", value))

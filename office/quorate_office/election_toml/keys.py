@@ -25,7 +25,8 @@ ACCESS_FIELDS = ("codes", "audience", "latecomers", "officers_see_voters", "pape
 """The settings for who may vote and read, and by which means."""
 _BASIC_FIELDS = ("name", "title", "description", "groups", "opens", "ends", "quorum")
 ELECTION_FIELDS = (*_BASIC_FIELDS, *TERMS, *ACCESS_FIELDS, *SEALED_FIELDS, "questions")
-QUESTION_FIELDS = tuple(field.name for field in fields(Question))
+ANSWER_FIELDS = ("yes", "no", "abstain")
+QUESTION_FIELDS = (*(field.name for field in fields(Question)), *ANSWER_FIELDS)
 DETAILS_FIELDS = tuple(field.name for field in fields(ChoiceDetails))
 _RULE_FIELDS = {
     "quorum": ("at_least", "more_than", "by", "counts"),
@@ -34,6 +35,7 @@ _RULE_FIELDS = {
     "threshold": ("at_least", "more_than"),
 }
 _SYNONYMS = {
+    "abstain": ("abstention",),
     "at_least": ("min", "minimum"),
     "audience": ("members_only", "private", "public", "visibility"),
     "casting_vote": ("chair", "chair_decides", "tie_break"),
@@ -45,6 +47,7 @@ _SYNONYMS = {
     "max_per_candidate": ("cap", "max_votes_per_candidate", "per_candidate"),
     "max_yes": ("max_yes_votes", "yes_limit", "yes_votes"),
     "more_than": ("above", "over"),
+    "no": ("against",),
     "none_of_the_above": ("nota", "reopen_nominations", "ron"),
     "of": ("base", "by"),
     "opens": ("begin", "begins", "from", "start", "start_date", "starts"),
@@ -57,6 +60,7 @@ _SYNONYMS = {
     "text": ("name", "prompt", "question", "title"),
     "votes": ("max_votes", "total_votes", "votes_per_voter"),
     "write_ins": ("allow_write_ins", "other", "write_in_candidates"),
+    "yes": ("for",),
 }
 """Words that people try for a key, and that are not spelled like it."""
 DETAILS_HEADING = '[questions.details."Ann Archer"]'

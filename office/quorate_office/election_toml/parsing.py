@@ -19,7 +19,7 @@ from quorate_client.padding import padded_length
 from quorate_client.validation import parse_duration, parse_time
 from quorate_common.files.parsing import ParseError, decode_text, parse_toml
 from quorate_common.messages import Message, message_of
-from quorate_counting.answer_words import answers_field, check_answer_order
+from quorate_counting.answer_words import answers_field, check_answer_order, unsure
 from quorate_counting.definition import MAX_PAPER_S, Definition, DefinitionError
 from quorate_counting.questions import Question, QuestionError
 from quorate_office.election_toml.details import AttachmentCollector
@@ -35,6 +35,12 @@ from quorate_office.election_toml.keys import (
     subtable,
 )
 from quorate_office.election_toml.lines import line_of
+from quorate_office.election_toml.named_answers import (
+    named_place,
+    names_answers,
+    unnamed_warning,
+    with_listed_answers,
+)
 from quorate_office.election_toml.sealed_terms import read_sealed_terms
 from quorate_office.election_toml.syntax import describe_syntax_error
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, find_confusable_pair, legibility_error
@@ -110,6 +116,13 @@ def parse_election_table(table: Table, folder: Path | None = None) -> WrittenEle
 
     The files of photos and statements are relative to `folder`. Without it, none is read.
     """
+    try:
+        return _parse_election(table, folder)
+    except ElectionFileError as problem:
+        raise ElectionFileError(named_place(table, problem.place), message_of(problem)) from None
+
+
+def _parse_election(table: Table, folder: Path | None) -> WrittenElection:
     check_headings(table)
     check_keys(table, (), ELECTION_FIELDS)
     check_rule_keys(table, ())
@@ -142,7 +155,17 @@ def parse_election_table(table: Table, folder: Path | None = None) -> WrittenEle
         _check_texts([text_on_one_line], ("questions", index, "text"))
         _check_added_choice(question, ("questions", index))
     ignores_weights = table.get("weighted") is False
-    return WrittenElection(name, definition, sealed, files.contents, ignores_weights)
+    warnings = _answer_warnings(definition.questions, cast("list[Table]", questions))
+    return WrittenElection(name, definition, sealed, files.contents, ignores_weights, warnings)
+
+
+def _answer_warnings(questions: Sequence[Question], tables: Sequence[Table]) -> tuple[Message, ...]:
+    """Warn of the questions that list unsure answers, and do not name their meaning."""
+    warnings: list[Message] = []
+    for number, (question, table) in enumerate(zip(questions, tables, strict=True), 1):
+        if unsure(question) and not names_answers(table):
+            warnings.append(unnamed_warning(question, f"question {number}", number))
+    return tuple(warnings)
 
 
 def _read_name(table: Table) -> str:
@@ -227,6 +250,7 @@ def _question(value: object, index: int, files: AttachmentCollector) -> Table:
     table = cast("Table", value)
     check_keys(table, place, QUESTION_FIELDS)
     check_rule_keys(table, place)
+    table = with_listed_answers(table, place)
     for key in ("choices", "grades"):
         if key in table:
             _check_texts(_list(table, place, key), (*place, key))

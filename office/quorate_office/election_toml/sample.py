@@ -48,6 +48,9 @@ method = "irv"                         # others: docs/reference/counting-methods
 [[questions]]
 text = "Shall the fee rise to 75 euros?"
 method = "motion"                      # yes, no or abstain: docs/guides/motions-and-quorum.md
+# yes = "Raise the fee"                # your own words for the answers
+# no = "Keep the fee"
+# abstain = "Abstain"
 # majority = {{ at_least = "2/3" }}      # without it: more yes than no
 # heads_majority = {{ more_than = "1/2" }}  # if it is weighted: a majority of the voters too
 """

@@ -27,7 +27,9 @@ def add_vote(  # noqa: PLR0913 - a vote and its place
     if meeting.item(name):
         return VoteResult(ActionOutcome.DONE, name=name)
     position = min(position, MAX_MEETING_VOTES)
-    result = client.put_vote(meeting.name, draft, name=name, position=position, act_id=action_id)
+    result = client.put_vote(
+        meeting.name, draft, name=name, position=position, act_id=action_id, answers_checked=True
+    )
     require(result)
     return result
 
@@ -85,7 +87,12 @@ def reword_vote(  # noqa: PLR0913 - a vote, its place, and what the officer saw
         require_correction(folder, rewording)
     record_rewording(client, folder, meeting, rewording, is_correction=is_correction)
     result = client.put_vote(
-        meeting.name, draft, name=vote.name, replaces=old_digest, position=position
+        meeting.name,
+        draft,
+        name=vote.name,
+        replaces=old_digest,
+        position=position,
+        answers_checked=True,
     )
     require(result)
     follow_meeting(client, folder, meeting.name)

@@ -163,7 +163,9 @@ def change_meeting(
     stored: dict[str, VoteDraft] = {}
     try:
         for vote, draft in changed.items():
-            result = client.put_vote(name, draft, name=vote, replaces=old_digests.get(vote, b""))
+            result = client.put_vote(
+                name, draft, name=vote, replaces=old_digests.get(vote, b""), answers_checked=True
+            )
             require(result)
             stored[vote] = draft
             warnings[vote] = tuple(result.warnings)

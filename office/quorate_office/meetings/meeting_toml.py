@@ -11,15 +11,18 @@ from pathlib import Path
 from typing import NamedTuple, TypeVar, cast
 from unicodedata import normalize
 
+from quorate_counting.answer_words import unsure
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES, MEMBERS, PUBLIC, Definition
 from quorate_counting.questions import Question
 from quorate_office.election_toml import (
     ElectionFileError,
     Table,
     check_keys,
+    names_answers,
     parse_election_table,
     read_time,
     read_toml_file,
+    unnamed_warning,
 )
 from quorate_office.meetings.changes import with_paper
 from quorate_office.meetings.votes import draft_of
@@ -77,6 +80,9 @@ method = "motion"
 text = "Amend the statutes as circulated?"
 method = "motion"
 majority = { at_least = "2/3", of = "present" }
+# yes = "Amend them"               # your own words for the answers
+# no = "Leave them"
+# abstain = "Abstain"
 
 [[questions]]
 text = "Who shall chair the cooperative?"
@@ -101,7 +107,7 @@ class WrittenVote(NamedTuple):
 
 
 class WrittenMeeting(NamedTuple):
-    """A meeting's file. Its terms have a new id. `warnings` name its rules that have no effect."""
+    """A meeting's file. Its terms have a new id. `warnings` name likely mistakes in it."""
 
     name: str
     terms: MeetingTerms
@@ -138,8 +144,10 @@ def _parse(table: Table) -> WrittenMeeting:
     for index, question in enumerate(cast("list[Table]", questions)):
         vote = _parse_vote(shared, question, index, small, weighted=bool(terms.weighted))
         votes.append(vote)
+        name = f"{election.name}-{index + 1}"
+        if any(map(unsure, vote.draft.questions)) and not names_answers(question):
+            warnings.append(unnamed_warning(vote.draft.questions[0], name))
         if "small" in question and not vote.draft.secret:
-            name = f"{election.name}-{index + 1}"
             warnings.append(f"{name}: small has no effect without secret = true")
     if small and not any(vote.draft.secret for vote in votes):
         warnings.append(

@@ -252,6 +252,7 @@ def draft_warnings(client: Client, setup: SetupFolder, written: WrittenElection)
         Message(pitfall.text, pitfall.code, **pitfall.params)
         for pitfall in find_pitfalls(definition, weights)
     ]
+    warnings += written.warnings
     if definition.uses_weights and written.sealed:
         warn = secret_weights_warning if definition.counts_by_weight else quorum_weights_warning
         warning = warn(weights, definition.weight_unit, written.sealed.min_class)

@@ -3,7 +3,7 @@
 import pytest
 
 from quorate_counting import Question, count
-from quorate_counting.answer_words import doubtful, misplaced
+from quorate_counting.answer_words import misplaced, unsure
 from quorate_counting.naming import find_choice
 from quorate_counting.publishing.rule_wording import describe_reading
 from quorate_counting.publishing.sentences import CountWording
@@ -23,7 +23,7 @@ def motion(*choices):
         (("Tegen / Against", "Kyllä"), 1),
         (("Voor", "Onthouding", "Tegen"), 2),
         (("NAO", "Si"), 2),
-        (("Rejeter", "Approuver"), 2),
+        (("Rejeter", "Approuver"), 0),
         (("Reject", "Uphold"), 0),
         (("No 5", "No 6"), 0),
         (("Ei", "Kyllä"), 0),
@@ -33,8 +33,8 @@ def test_a_known_word_in_another_position_is_misplaced(choices, wrong):
     assert len(misplaced(motion(*choices))) == wrong
 
 
-def test_one_loose_word_in_another_position_is_doubtful_but_not_misplaced():
-    assert doubtful(motion("Reject", "Uphold")) == [("Reject", "Yes")]
+def test_every_answer_but_a_sure_word_in_its_position_is_unsure():
+    assert unsure(motion("Reject", "Nein", "Pass")) == [("Reject", "Yes"), ("Pass", "Abstain")]
 
 
 def test_describe_reading_says_what_custom_answer_words_count_as():

@@ -30,7 +30,13 @@ from quorate_web.desk import jobs
 from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
 from quorate_web.desk.elections import home, progress, turnout_chart
-from quorate_web.desk.elections.election_form import QUESTION_TEMPLATES, fields_of, read_form
+from quorate_web.desk.elections.election_form import (
+    QUESTION_TEMPLATES,
+    fields_of,
+    read_form,
+    with_questions,
+)
+from quorate_web.desk.fields import FormError
 from support.fakes.fake_admin_cluster import OfficeStandIn
 from support.nodes.cluster import eventually
 from support.pages.election_form import shown
@@ -449,3 +455,52 @@ def test_a_new_draft_starts_with_its_own_codes_and_an_edited_one_keeps_its_setti
     assert read_form(fields_of(written.name, new, "UTC", written.sealed))[0].definition == new
     cluster.drafts["lunch"] = LUNCH
     assert read_form(shown(desk.get("/draft/edit?name=lunch").text))[0].definition == LUNCH
+
+
+def motion_form(**fields):
+    question = {"text": "Amend?", "method": "motion"} | fields
+    return with_questions(fields_of("lunch", LUNCH, "UTC"), [question])
+
+
+@pytest.mark.parametrize(
+    ("fields", "answers"),
+    [
+        ({}, ("Amend", "Keep")),
+        ({"choices": "Keep\nAmend"}, ("Amend", "Keep")),
+        ({"method": "yes-no-abstain", "choices": "Ann"}, ("Keep", "Abstain", "Amend")),
+        ({"method": "plurality", "choices": "Ann\nBen"}, ("Ann", "Ben")),
+    ],
+)
+def test_named_answers_count_as_their_field_says_and_survive_editing(fields, answers):
+    written, _ = read_form(motion_form(yes="Amend", no="Keep", **fields))
+    [question] = written.definition.questions
+    assert (question.grades or question.choices) == answers
+    assert not written.warnings
+    assert read_form(fields_of("lunch", written.definition, "UTC"))[0] == written
+
+
+@pytest.mark.parametrize(
+    ("fields", "field"),
+    [
+        ({"choices": "Keep\nAmend"}, "q0.yes"),
+        ({"method": "yes-no-abstain", "choices": "Ann", "grades": "Good\nPass\nBad"}, "q0.yes"),
+        ({"choices": "Keep\nAmend\nPass", "yes": "Amend", "no": "Keep"}, "q0.choices"),
+        ({"yes": "Amend"}, "q0.no"),
+        ({"yes": "Nein", "no": "Ja"}, "q0.yes"),
+    ],
+)
+def test_the_form_asks_for_the_meaning_of_each_own_answer(fields, field):
+    with pytest.raises(FormError) as refusal:
+        read_form(motion_form(**fields))
+    assert [error.field for error in refusal.value.errors] == [field]
+
+
+def test_a_files_unsure_answers_are_listed_and_their_meanings_left_empty(desk, tmp_path):
+    (tmp_path / "amend.toml").write_text(
+        'name = "amend"\ngroups = ["g"]\nends = 2100-01-01T00:00:00Z\nkey_holder = "officer"\n'
+        '[[questions]]\ntext = "Amend?"\nmethod = "motion"\nchoices = ["Keep", "Amend"]\n'
+    )
+    page = desk.get("/sealed/edit?file=amend.toml").text
+    assert "Which of the listed answers is yes" in page
+    assert shown(page)["q0.choices"] == ["Keep\nAmend"]
+    assert shown(page)["q0.yes"] == [""]

@@ -92,6 +92,7 @@ def draft(
         require_done(saved.act)
         folder = (setup_of(file, None).codes_file or file).parent
         warnings = [*saved.draft.warnings, *capacity_warnings(client, folder, written.definition)]
+        warnings += written.warnings
     document = {
         "election": written.name,
         "outcome": "DONE" if saved.is_new else "UNCHANGED",

@@ -33,6 +33,7 @@ from quorate_cli.output import console
 from quorate_cli.output.meetings import vote_json, vote_traits
 from quorate_client import Client, LocalError, Meeting, MeetingVote, VoteResult
 from quorate_counting import Question, QuestionError
+from quorate_counting.answer_words import answers_field, describe_unsure, named_answers, unsure
 from quorate_counting.publishing.rule_wording import (
     describe_reading,
     describe_rules,
@@ -40,7 +41,12 @@ from quorate_counting.publishing.rule_wording import (
     describe_vote_limits,
 )
 from quorate_office.agenda_numbers import renumbering_warning, vote_numbers
-from quorate_office.election_toml import question_settings
+from quorate_office.election_toml import (
+    ElectionFileError,
+    names_answers,
+    question_settings,
+    with_listed_answers,
+)
 from quorate_office.meetings import agenda, exclusions, weighting
 from quorate_office.meetings.rewording import plan_rewording
 from quorate_office.meetings.votes import draft_of, find_item, find_vote, title_for
@@ -129,6 +135,22 @@ RareWeightsOption = Annotated[
         help="In a weighted secret vote: open the ballots of a rare weight, or withhold them.",
     ),
 ]
+YesAnswerOption = Annotated[
+    str | None,
+    typer.Option("--yes-answer", metavar="TEXT", help="Your own words for the answer Yes."),
+]
+NoAnswerOption = Annotated[
+    str | None,
+    typer.Option("--no-answer", metavar="TEXT", help="Your own words for the answer No."),
+]
+AbstainAnswerOption = Annotated[
+    str | None,
+    typer.Option(
+        "--abstain-answer",
+        metavar="TEXT",
+        help="Your own words for Abstain. A new motion with own answers has none without it.",
+    ),
+]
 PositionOption = Annotated[
     int | None, typer.Option("--position", metavar="N", min=1, help="Its place in the list.")
 ]
@@ -147,6 +169,9 @@ def add(  # noqa: PLR0913 - a vote has that many properties
     max_per_candidate: MaxPerCandidateOption = None,
     max_yes: MaxYesOption = None,
     write_ins: WriteInsOption = None,
+    yes_answer: YesAnswerOption = None,
+    no_answer: NoAnswerOption = None,
+    abstain_answer: AbstainAnswerOption = None,
     majority: MajorityOption = None,
     base: BaseOption = None,
     casting_vote: Annotated[
@@ -176,6 +201,7 @@ def add(  # noqa: PLR0913 - a vote has that many properties
     Example: quorate meeting add agm "Who shall chair?" --candidate Ann --candidate Ben --secret
     """
     options = _ballot_fields(votes, max_per_candidate, max_yes, write_ins=write_ins)
+    options |= _answer_fields(yes_answer, no_answer, abstain_answer)
     has_rules = any([candidates, seats, majority, casting_vote, secret, roll_call, exclude])
     has_weighting = weighted is not None or count_every_ballot is not None
     if no_vote and (has_rules or has_weighting or method or options):
@@ -186,7 +212,9 @@ def add(  # noqa: PLR0913 - a vote has that many properties
     fields: dict[str, object] = {"id": "q1", "method": method or usual_method, **options}
     if casting_vote:
         fields["casting_vote"] = True
-    question = _parse_question(fields | _question_fields(text, candidates, seats, majority, base))
+    fields |= _question_fields(text, candidates, seats, majority, base)
+    question = _parse_question(fields)
+    _warn_of_listed_answers(question, fields)
 
     with settings.client() as client:
         meeting = client.get_meeting(name)
@@ -238,6 +266,9 @@ def reword(  # noqa: PLR0913 - a vote has that many properties
     max_per_candidate: MaxPerCandidateOption = None,
     max_yes: MaxYesOption = None,
     write_ins: WriteInsOption = None,
+    yes_answer: YesAnswerOption = None,
+    no_answer: NoAnswerOption = None,
+    abstain_answer: AbstainAnswerOption = None,
     majority: MajorityOption = None,
     base: BaseOption = None,
     secret: Annotated[
@@ -263,6 +294,7 @@ def reword(  # noqa: PLR0913 - a vote has that many properties
     Example: quorate meeting reword agm 2 "Buy the field for at most 90,000 euros?"
     """
     options = _ballot_fields(votes, max_per_candidate, max_yes, write_ins=write_ins)
+    options |= _answer_fields(yes_answer, no_answer, abstain_answer)
     changes = _question_fields(text, candidates, seats, majority, base) | options
     has_rules = any([candidates, seats, options, majority, secret, roll_call, weighted, exclude])
     find = find_vote if has_rules else find_item
@@ -318,7 +350,11 @@ def _with_changed_question(vote: MeetingVote, changes: dict[str, object]) -> Vot
         fields.pop("max", None)  # it follows from both
     elif "max" not in question_settings(old):
         del fields["max"]  # it is the default, which also follows from write-ins
+    if names_answers(changes):
+        fields.pop(answers_field(old), None)
+        fields |= named_answers(old)
     new = _parse_question(fields | changes)
+    _warn_of_listed_answers(new, changes)
     if new.seats != old.seats:
         _warn_of_fixed_limit(new, changes)
     has_own_title = draft.title != title_for(old.text)
@@ -458,11 +494,28 @@ def _ballot_fields(
     return {key: value or None for key, value in given.items() if value is not None}
 
 
+def _answer_fields(yes: str | None, no: str | None, abstain: str | None) -> dict[str, object]:
+    """Return the named answers, as a file has them."""
+    given = {"yes": yes, "no": no, "abstain": abstain}
+    check_names([word for word in given.values() if word is not None])
+    return {key: word for key, word in given.items() if word is not None}
+
+
+def _warn_of_listed_answers(question: Question, given: dict[str, object]) -> None:
+    """Warn of a motion whose unsure answers were given as candidates."""
+    if question.counting_method.is_motion and "choices" in given and unsure(question):
+        console.warn(f"{describe_unsure(question)}; name them with --yes-answer and --no-answer")
+
+
 def _parse_question(fields: dict[str, object]) -> Question:
     """Return a question. An error names the argument or option that is at fault."""
     stated = {key: value for key, value in fields.items() if value is not None}
     try:
-        return Question.from_json(stated)
+        return Question.from_json(with_listed_answers(stated, ()))
+    except ElectionFileError as error:
+        [key] = error.place
+        hint = "--candidate" if key == "choices" else f"--{key}-answer"
+        raise typer.BadParameter(str(error), param_hint=hint) from None
     except QuestionError as error:
         path, _, reason = str(error).partition(": ")
         field, _, _ = path.partition("[")  # such as "choices[2]"

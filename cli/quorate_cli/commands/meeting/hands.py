@@ -30,6 +30,7 @@ from quorate_counting.answer_words import meaning_of
 from quorate_counting.display import quoted
 from quorate_counting.naming import find_choice
 from quorate_counting.publishing.percentages import percentage
+from quorate_counting.questions import MOTION_CHOICES
 from quorate_counting.shares import WeightUnit
 from quorate_office.meetings.hands import (
     Entered,
@@ -266,7 +267,13 @@ def _choice_index(plan: HandsPlan, choice: str, problem: str, further: dict[str,
     index = find_choice(plan.question, choice)
     if index is not None:
         return index
-    if meaning_of(choice) == "Abstain":
+    meaning = meaning_of(choice)
+    if plan.question.counting_method.is_motion and meaning in MOTION_CHOICES[: len(choices)]:
+        raise typer.BadParameter(
+            f"{quoted(choice)} could mean two of the answers; write the whole answer with --total, "
+            f"--member or --others: {', '.join(map(quoted, choices))}"
+        )
+    if meaning == "Abstain":
         return len(choices)  # a blank vote
     raise typer.BadParameter(f"{problem}; the choices are {', '.join(map(quoted, choices))}")
 

@@ -187,3 +187,11 @@ def test_a_tie_that_only_star_1_needs_names_star_2(terminal: Terminal, tmp_path:
     out, err = terminal.run(*count, "star/2", "--seats", "2")
     assert out.startswith("Alder and Birch are elected")
     assert "fills them" not in err + terminal.run(*count, "star")[1]
+
+
+def test_unsure_grades_get_a_warning_of_what_they_count_as(terminal, tmp_path):
+    file = tmp_path / "each.csv"
+    file.write_text("Ann,Ben\nApprove,Reject\n")
+    grades = ("--method", "yes-no-abstain", "--grades", "Approve,Pass,Reject")
+    _, err = terminal.run("count", str(file), *grades)
+    assert "warning: --grades: by position alone, 'Approve' counts as No" in err

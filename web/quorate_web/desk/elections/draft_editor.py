@@ -32,6 +32,7 @@ from quorate_web.desk.elections.election_form import (
     METHOD_NAMES,
     USUAL_METHODS,
     apply_command,
+    asking_for_meanings,
     fields_of,
     groups_in,
     names_for,
@@ -188,7 +189,7 @@ async def edit_sealed(ctx: DeskContext) -> Response:
     if written.ignores_weights:
         filled["weighted"] = ["no"]
     filled["file"] = [file]
-    return await _show_form(ctx, filled)
+    return await _show_form(ctx, asking_for_meanings(filled, written))
 
 
 @desk_page

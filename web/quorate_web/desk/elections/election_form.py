@@ -48,6 +48,7 @@ from quorate_web.desk.elections.question_form import (
     rule_table,
     shown_fields,
     with_all_details,
+    without_meanings,
 )
 from quorate_web.desk.fields import (
     DeskForm,
@@ -209,6 +210,18 @@ def fields_of(
         filled["weighted"] = ["no"]
         for fields in questions:
             fields["weighted"] = ""
+    return with_questions(filled, questions)
+
+
+def asking_for_meanings(filled: FormFields, written: WrittenElection) -> FormFields:
+    """Return a file's form without the meanings that the file leaves to the order of a list."""
+    questions = list(questions_in(filled))
+    for warning in written.warnings:
+        if warning.code == "answers-unnamed":
+            index = cast("int", warning.params["number"]) - 1
+            questions[index] = without_meanings(
+                questions[index], written.definition.questions[index]
+            )
     return with_questions(filled, questions)
 
 

@@ -9,14 +9,16 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import cast
 
+from quorate_counting.answer_words import answers_field, named_answers, sure_meaning
 from quorate_counting.questions import (
     MAX_CHOICES,
     MOTION_CHOICES,
     NONE_OF_THE_ABOVE,
+    YES_NO_GRADES,
     Question,
 )
 from quorate_counting.registry import PLURALITY, CountingMethod, find_method
-from quorate_office.election_toml import Table, question_settings
+from quorate_office.election_toml import ANSWER_FIELDS, Table, question_settings
 from quorate_web.desk.fields import FieldError, FormError, read_lines, read_number, read_paragraphs
 from quorate_web.server.i18n import lazy
 
@@ -57,6 +59,8 @@ def question_table(prefix: str, fields: Fields) -> Table:
     grades = read_lines(fields.get("grades", ""))
     if method.scale == "grades" and (grades or not method.yes_or_no):
         table["grades"] = grades
+    if method.yes_or_no:
+        table = _with_named_answers(prefix, fields, table)
     table |= _vote_limits(prefix, fields, seats=table.get("seats", 1))
     table |= _optional_settings(prefix, fields, choices)
 
@@ -70,6 +74,35 @@ def question_table(prefix: str, fields: Fields) -> Table:
     if weighted := fields.get("weighted"):
         table["weighted"] = weighted == "yes"
     return table
+
+
+def _named_answers(fields: Fields) -> dict[str, str]:
+    """Return the officer's own words for yes, no and abstain, as far as they are filled in."""
+    words = {key: fields.get(key, "").strip() for key in ANSWER_FIELDS}
+    return {key: word for key, word in words.items() if word}
+
+
+def _with_named_answers(prefix: str, fields: Fields, table: Table) -> Table:
+    """Return a table with the named answers in place of any listed ones. Raises FormError.
+
+    A list remains from another method, or comes from a file. Its order counts only for sure words.
+    """
+    is_motion = method_of(fields).is_motion
+    list_key = "choices" if is_motion else "grades"
+    listed = read_lines(fields.get(list_key, ""))
+    named = _named_answers(fields)
+    if not named:
+        order = MOTION_CHOICES if is_motion else YES_NO_GRADES
+        if tuple(map(sure_meaning, listed)) != order[: len(listed)]:
+            error = lazy(
+                "Which of the listed answers is yes, and which is no? Enter each in its field."
+            )
+            raise FormError(FieldError(f"{prefix}yes", error))
+        return table
+    if not set(listed) <= set(named.values()):
+        error = lazy("Enter each of these in the field for its meaning, or clear this list.")
+        raise FormError(FieldError(prefix + list_key, error))
+    return {key: value for key, value in table.items() if key != list_key} | named
 
 
 def _vote_limits(prefix: str, fields: Fields, seats: object) -> Table:
@@ -166,7 +199,7 @@ def _choices(fields: Fields) -> Sequence[str]:
     """Return the choices as the ballot will have them, with those that options add."""
     listed = read_lines(fields.get("choices", ""))
     if method_of(fields).is_motion:
-        return listed or MOTION_CHOICES
+        return list(_named_answers(fields).values()) or listed or MOTION_CHOICES
     added = list[str]()
     if fields.get("none_of_the_above"):
         added.append(fields.get("none_name", "").strip() or NONE_OF_THE_ABOVE)
@@ -237,11 +270,20 @@ def field_at(fields: Fields, place: Sequence[str | int]) -> str:
             return "text"
 
 
+def without_meanings(fields: Fields, question: Question) -> Fields:
+    """Return a question's fields with its answers as a list, so that the form asks for them."""
+    others = {name: value for name, value in fields.items() if name not in ANSWER_FIELDS}
+    return others | {answers_field(question): "\n".join(question.grades or question.choices)}
+
+
 def question_fields(question: Question, statements: Mapping[str, str]) -> dict[str, str]:
     """Return a question's fields. `statements` has the text of each long statement, by hash."""
     settings = question_settings(question)
     numbers = (*NUMBERS, *CUMULATIVE_NUMBERS)
     fields = {name: str(settings[name]) for name in numbers if name in settings}
+    if question.counting_method.yes_or_no and answers_field(question) in settings:
+        del settings[answers_field(question)]
+        fields |= named_answers(question)
     if question.max_yes:
         fields["limits_yes"] = "yes"
         if question.max_yes != question.seats:  # an empty field follows when the seats are edited
@@ -295,6 +337,7 @@ def shown_fields(method: CountingMethod) -> list[str]:
     parts = {
         "choices": not method.is_motion,
         "top": method.scale == "top",
-        "grades": method.scale == "grades",
+        "grades": method.scale == "grades" and not method.yes_or_no,
+        "answers": method.yes_or_no,
     }
     return sorted(method.options | {name for name, is_used in parts.items() if is_used})

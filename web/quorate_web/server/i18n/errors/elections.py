@@ -60,6 +60,10 @@ TEXTS = {
         "Leave this empty for the usual answers. Your own words must keep their order: yes, no, "
         "abstain for a motion; no, abstain, yes for candidates."
     ),
+    "answer-missing": lazy("Your own answers need both a yes and a no. Fill in this field."),
+    "answer-contradicts": lazy(
+        "Voters would read this as another answer. Swap the answers, or reword it."
+    ),
     "answers-misplaced": lazy(
         "“%(choice)s” is in the wrong position, so its votes would be counted wrongly. Edit the "
         "question, and keep this order: yes, no, abstain for a motion; no, abstain, yes for "
@@ -129,9 +133,9 @@ TEXTS = {
         "Question %(number)s is counted as an election between Yes and No. To have it adopted or "
         "rejected, choose “Motion” under “How it is counted”."
     ),
-    "answer-doubtful": lazy(
-        "In question %(number)s, “%(choice)s” may be in the wrong position. Check what it counts "
-        "as, and change the order if that is wrong."
+    "answers-unnamed": lazy(
+        "In question %(number)s, only their order says which answer is yes and which is no. Edit "
+        "the draft, and enter what each answer counts as."
     ),
     "abstain-elected": lazy(
         "In question %(number)s, “%(choice)s” is counted like a candidate and could be elected. "
