@@ -211,7 +211,7 @@ def _split_entries(question: Question, text: str) -> list[str]:
 
 def _entry_length(question: Question, words: Sequence[str]) -> int:
     """Return how many of the first words are one entry: the longest known answer, or else 1."""
-    grades = [fold(grade).split() for grade in question.grades if not grade[0].isdigit()]
+    grades = [fold(grade).split() for grade in question.grades if any(map(str.isalpha, grade))]
     most_words = max([_MAX_ANSWER_WORDS, *map(len, grades)])
     for length in range(min(most_words, len(words)), 1, -1):
         if words[:length] in grades or " ".join(words[:length]) in _ANSWER:

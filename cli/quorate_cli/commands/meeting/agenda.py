@@ -514,8 +514,8 @@ def _parse_question(fields: dict[str, object]) -> Question:
         return Question.from_json(with_listed_answers(stated, ()))
     except ElectionFileError as error:
         [key] = error.place
-        hint = "--candidate" if key == "choices" else f"--{key}-answer"
-        raise typer.BadParameter(str(error), param_hint=hint) from None
+        option = "--candidate" if key == "choices" else f"--{key}-answer"
+        raise typer.BadParameter(str(error), param_hint=option) from None
     except QuestionError as error:
         path, _, reason = str(error).partition(": ")
         field, _, _ = path.partition("[")  # such as "choices[2]"
