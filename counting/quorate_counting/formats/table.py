@@ -4,6 +4,7 @@
 callers to recognise the rows that are about the table, such as a title or a total.
 
 1. A table gives the same rows of trimmed text in Unicode's form NFC, however it was saved.
+   Invisible format characters are removed, except the joiners that a script needs.
 2. Every row keeps the number of the line on which it begins, for messages.
 3. Nothing is dropped here. The caller finds its header, and reports the titles and footers that it
    leaves out.
@@ -12,7 +13,6 @@ callers to recognise the rows that are about the table, such as a title or a tot
 import csv
 import io
 import re
-import unicodedata
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
@@ -22,7 +22,14 @@ from typing import NamedTuple
 from quorate_counting.folding import fold as fold  # noqa: PLC0414
 from quorate_counting.folding import heading_key as heading_key  # noqa: PLC0414
 from quorate_counting.formats.table_limits import TableLimits
-from quorate_counting.formats.text import InputError, as_utf8, refuse_other_formats
+from quorate_counting.formats.text import (
+    InputError,
+    as_utf8,
+    clean,
+    has_format_characters,
+    refuse_other_formats,
+    trim,
+)
 from quorate_counting.formats.workbook import LIMITS, is_workbook, read_workbook
 from quorate_counting.vocabulary import Words
 
@@ -196,7 +203,7 @@ def _read_csv(
     if b"\0" in utf8:
         line = utf8.count(b"\n", 0, utf8.index(b"\0")) + 1
         raise InputError("format", "not a text file; save it as CSV", line)
-    text = unicodedata.normalize("NFC", utf8.decode())
+    text = clean(utf8.decode())
     declaration = _SEPARATOR_LINE.match(text)
     if one_column:
         separator = _NO_SEPARATOR
@@ -222,13 +229,14 @@ def _read_csv(
 def _parse_csv(text: str, separator: str) -> Iterator[tuple[int, list[str]]]:
     """Yield each row's trimmed cells, with the line on which it begins. Raises InputError."""
     shared_rows = dict[tuple[str, ...], list[str]]()  # a million ballots have few different rows
+    trim_cell = trim if has_format_characters(text) else str.strip  # which is faster
     line = 1
     try:
         reader = csv.reader(
             io.StringIO(text, newline=""), delimiter=separator, skipinitialspace=True, strict=True
         )
         for raw_cells in reader:
-            cells = list(map(str.strip, raw_cells))
+            cells = list(map(trim_cell, raw_cells))
             if len(shared_rows) == _MAX_SHARED_ROWS:
                 shared_rows.clear()
             yield line, shared_rows.setdefault(tuple(cells), cells)

@@ -1,4 +1,4 @@
-"""Decoding a file's text, and naming the formats that are not read.
+"""Decoding and trimming a file's text, and naming the formats that are not read.
 
 Files are UTF-8, or UTF-16 or UTF-32, which show in their first bytes. Anything else can only be
 guessed to be Latin-1 or Windows-1252, and the caller is told of the guess.
@@ -6,6 +6,7 @@ guessed to be Latin-1 or Windows-1252, and the caller is told of the guess.
 
 import codecs
 import re
+import unicodedata
 
 _BYTE_ORDER_MARKS = (
     (codecs.BOM_UTF8, "utf-8"),
@@ -20,6 +21,13 @@ _WITHOUT_MARK = (
 )
 """UTF-16 without a byte order mark shows in the zero bytes of its first four characters."""
 _WINDOWS_ONLY = re.compile(rb"[\x80-\x9f]")  # control characters in Latin-1, which no name has
+_INVISIBLE_MARK = re.compile(
+    "[\u00ad\u061c\u200b\u200e\u200f\u202a-\u202e\u2060-\u206f\ufeff]"
+    "|(?<=[ -~])[\u200c\u200d](?=[ -~])"
+)
+"""Soft hyphens, marks of direction and byte order, and joiners with nothing to join."""
+_VIRAMA = 9  # a combining class
+_FLAG = "\N{WAVING BLACK FLAG}"
 _SAMPLE_BYTES = 4096
 _BINARY_FORMATS = (
     (b"%PDF-", "a PDF document"),
@@ -82,6 +90,46 @@ def as_utf8(data: bytes, encoding: str | None = None) -> tuple[bytes, str]:
     except InputError:
         guess = "Windows-1252" if _WINDOWS_ONLY.search(data) else "Latin-1"
         return _convert(data, guess), guess
+
+
+def clean(text: str) -> str:
+    """Return a text in NFC, without the invisible marks that copying and joining files leave."""
+    if text.isascii():
+        return text
+    return unicodedata.normalize("NFC", _INVISIBLE_MARK.sub("", text))
+
+
+def has_format_characters(text: str) -> bool:
+    """Return whether `trim` could remove more from a part of this text than `str.strip`."""
+    return not text.isascii() and any(map(_is_format, set(text)))
+
+
+def trim(cell: str) -> str:
+    """Return a cell without spaces and format characters at its ends."""
+    cell = cell.strip()
+    if cell.isascii():
+        return cell
+    start = 0
+    end = len(cell)
+    while start < end and _is_padding(cell[start]):
+        start += 1
+    while start < end and _is_padding(cell[end - 1]):
+        end -= 1
+    if start < end < len(cell):
+        last = cell[end - 1]
+        if last == _FLAG:  # the format characters after it say which flag it is
+            return cell[start:]
+        if unicodedata.combining(last) == _VIRAMA and cell[end] in "\u200c\u200d":
+            end += 1  # in Indic scripts, this joiner chooses the form of the last letter
+    return cell[start:end]
+
+
+def _is_padding(character: str) -> bool:
+    return character.isspace() or _is_format(character)
+
+
+def _is_format(character: str) -> bool:
+    return unicodedata.category(character) == "Cf"
 
 
 def refuse_other_formats(utf8: bytes) -> None:

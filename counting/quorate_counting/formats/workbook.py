@@ -16,7 +16,6 @@ much memory, so both are measured as if they were written out.
 
 import io
 import re
-import unicodedata
 import zipfile
 import zlib
 from collections.abc import Generator, Iterable, Iterator, Sequence
@@ -31,7 +30,7 @@ from quorate_counting.formats.number_formats import (
     restore_percent,
 )
 from quorate_counting.formats.table_limits import TableLimits, WorkbookBudget, too_large
-from quorate_counting.formats.text import InputError, unsupported
+from quorate_counting.formats.text import InputError, clean, trim, unsupported
 
 MAX_UNPACKED_BYTES = 256 << 20
 MAX_CELLS = 50_000_000
@@ -171,7 +170,7 @@ class _Texts(dict[object, str]):
 
     def __missing__(self, value: object) -> str:
         if type(value) is str:
-            text = restore_percent(unicodedata.normalize("NFC", value).strip())
+            text = restore_percent(trim(clean(value)))
         elif type(value) is float:  # with the digits that a spreadsheet shows
             text = NumberCell(f"{value:.15g}")
         elif type(value) is bool:

@@ -20,6 +20,7 @@ from quorate_client import LocalError
 from quorate_common.messages import Message
 from quorate_counting.formats.model import listing
 from quorate_counting.formats.table import Row, fold, heading_key
+from quorate_counting.formats.text import clean, trim
 from quorate_counting.vocabulary import ExactWords, Headings, Words, position_in
 from quorate_office.roll.columns import find_column
 from quorate_office.roll.findings import Finding, note
@@ -88,7 +89,7 @@ class Filter(NamedTuple):
                 )
             )
         negated = column.endswith("!")
-        return cls(column.removesuffix("!").strip(), value.strip(), negated)
+        return cls(column.removesuffix("!").strip(), trim(clean(value)), negated)
 
 
 def apply_filters(

@@ -14,6 +14,7 @@ from quorate_common.messages import Message, message_of
 from quorate_counting.display import quoted
 from quorate_counting.formats.model import excerpt
 from quorate_counting.formats.table import SPREADSHEET_ERROR, Row
+from quorate_counting.formats.text import clean, trim
 from quorate_office.roll.findings import Finding, note
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, legibility_error, tidy
 from quorate_proto.signing.ed25519 import is_voter_key
@@ -165,7 +166,10 @@ def _parse_roll_number(text: str) -> int:
 
 def member_number_key(number: str) -> str:
     """Return the form in which member numbers are compared. Spreadsheets drop leading zeros."""
-    return number.partition(NUMBER_SEPARATOR)[0].lstrip("0").casefold()
+    first = number.partition(NUMBER_SEPARATOR)[0]
+    if not first.isascii():  # earlier releases have stored numbers with invisible marks
+        first = trim(clean(first))
+    return first.lstrip("0").casefold()
 
 
 def without_leading_zeros(text: str) -> str:

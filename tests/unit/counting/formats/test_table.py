@@ -25,6 +25,31 @@ def cells(data: bytes) -> list[list[str]]:
     return [row.cells for row in read_tables(data)[0].rows]
 
 
+@pytest.mark.parametrize("mark", "\ufeff\u200b\u200c\u200d\u200e\u202a\u2060\u00ad\U000e0001")
+def test_format_characters_around_a_cell_are_trimmed(mark: str) -> None:
+    row = [f"{mark} Zoë{mark}", f"{mark}z@example.org {mark}", mark, "1"]
+    for data in (f"a,b,c,d\n{','.join(row)}".encode(), xlsx({"S": [row]})):
+        assert cells(data)[-1] == ["Zoë", "z@example.org", "", "1"]
+
+
+def test_marks_of_joined_files_and_copied_addresses_are_removed() -> None:
+    text = 'a,b\n\ufeff"Birch, Bo",Bo <\u202abo@example.org\u202c>\n\ufeff\n'
+    assert cells(text.encode()) == [["a", "b"], ["Birch, Bo", "Bo <bo@example.org>"]]
+
+
+@pytest.mark.parametrize(
+    "name",
+    [
+        "\u0639\u0644\u06cc\u200c\u0631\u0636\u0627",
+        "\u0d05\u0d30\u0d41\u0d23\u0d4d\u200d",
+        "\U0001f3f4\U000e0067\U000e0062\U000e0073\U000e0063\U000e0074\U000e007f",
+    ],
+    ids=["Persian", "Malayalam", "Scotland's flag"],
+)
+def test_format_characters_that_a_script_needs_stay(name: str) -> None:
+    assert cells(f"a,b\n\u200f{name},1".encode())[1] == [name, "1"]
+
+
 @pytest.mark.parametrize(
     "saved",
     [

@@ -165,7 +165,7 @@ def test_every_mistake_is_reported_at_once_by_line(file: Path) -> None:
         "Dan,staff,1000001\n"
         "Ada,staff,2\n"
         "Smith, Eve,staff,1\n"
-        "a\u200bb,staff,1\n"
+        "a\u3164b,staff,1\n"
         f"{'x' * 257},staff,1\n"
         "Ada  ,board,1\n"
     )
