@@ -17,7 +17,6 @@ from quorate_cli.output.outcomes import CommandInterrupted, Rejected, outcome_me
 from quorate_cli.output.progress import count_progress
 from quorate_cli.output.roll import counted
 from quorate_client import (
-    Client,
     LocalError,
     NotDone,
     PutRollBatchOutcome,
@@ -133,6 +132,15 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
         str,
         typer.Option("--sheet", metavar="NAME", help="The sheet of a workbook that has several."),
     ] = "",
+    has_headings: Annotated[
+        bool | None,
+        typer.Option(
+            "--headings/--no-headings",
+            help="Whether the first line has headings, or is a member. Without headings, --map and "
+            "--where take 'column 1', 'column 2' and so on.",
+            show_default=False,
+        ),
+    ] = None,
     number_namesakes: Annotated[
         bool,
         typer.Option(
@@ -235,7 +243,8 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
     For the registrar. The list needs names, in one column or two. It may have a group, a weight, a
     member number, an e-mail address, a key and an account for signing in.
     The language of a member's mail and letters is read only with --map language=COLUMN.
-    Addresses go into the codes file, never to a node.
+    A table shows how the values of columns such as a status were read. Only --where leaves anybody
+    out. Addresses go into the codes file, never to a node.
     The key is a .pub file, for voters who have their own keys; all others get codes. Voters are
     recognised by name, member number and address, and keep their codes. A changed name needs the
     same member number, and either the same address or a similar spelling. During an election or a
@@ -256,6 +265,7 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
         weight_unit=_parse_unit_option(weight_unit),
         decimal_mark=decimal_mark,
         sums_weights=sum_weights,
+        has_headings=has_headings,
     )
     choices = ImportChoices(
         group=group,
@@ -272,8 +282,13 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
     source = _with_last_settings(source, code_list, reuse=reuse, may_ask=may_ask)
     # The lock keeps the preview true until it is applied. A dry run needs none.
     with settings.client() as client, RollUpdater(client, None if dry_run else code_list).locked():
-        preview = _preview(client, code_list, source, choices, may_ask=may_ask and not dry_run)
-        output.print_findings(preview.plan, with_columns=not settings.json)
+        preview = preview_import(client, code_list, source, choices)
+        if may_ask or not settings.json:
+            output.print_readings(preview)
+        if _agrees_to_removal(preview, may_ask=may_ask and not dry_run):
+            choices = replace(choices, remove_left_out=True)
+            preview = preview_import(client, code_list, source, choices)
+        output.print_findings(preview.plan)
         if preview.refusal:
             raise preview.refusal
         recoded = preview.recoded(replace_missing=replace_missing, replace_exposed=replace_exposed)
@@ -329,21 +344,12 @@ def _with_last_settings(
     return source
 
 
-def _preview(
-    client: Client,
-    codes: CodeList | None,
-    source: MemberList,
-    choices: ImportChoices,
-    *,
-    may_ask: bool,
-) -> Preview:
-    """Preview the import, and offer to remove the voters whom a filter leaves out."""
-    preview = preview_import(client, codes, source, choices)
-    if preview.left_on_roll and not preview.refusal:
-        console.print_note(output.left_out_warning(preview.left_on_roll))
-        if may_ask and prompts.agrees("Remove them?"):
-            return preview_import(client, codes, source, replace(choices, remove_left_out=True))
-    return preview
+def _agrees_to_removal(preview: Preview, *, may_ask: bool) -> bool:
+    """Warn of the voters whom a filter leaves out, and offer to remove them."""
+    if not preview.left_on_roll or preview.refusal:
+        return False
+    console.print_note(output.left_out_warning(preview.left_on_roll))
+    return may_ask and prompts.agrees("Remove them?")
 
 
 def _confirm_new_people(preview: Preview) -> None:

@@ -5,6 +5,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from quorate_cli.output import console
 from quorate_cli.output.codes import print_renewals
 from quorate_cli.output.console import command_line, with_names
+from quorate_cli.output.readings import readings_table
 from quorate_client import PutRollBatchOutcome
 from quorate_common.system import quote_word
 from quorate_counting.display import quoted
@@ -16,6 +17,7 @@ from quorate_office.roll.findings import summarize
 from quorate_office.roll.import_settings import Remembered
 from quorate_office.roll.importing import Imported, Preview
 from quorate_office.roll.latecomers import Latecomers
+from quorate_office.roll.list_readings import has_ignored_differences, worth_showing
 from quorate_office.roll.matching import HalfMatch
 from quorate_office.roll.plan import Plan
 from quorate_office.roll.shares.reading import Scale
@@ -58,14 +60,22 @@ def as_flags(last: Remembered) -> str:
     return " ".join(flags)
 
 
-def print_findings(plan: Plan, *, with_columns: bool) -> None:
-    """Print which columns were read as what, and the list's errors and notes."""
-    if with_columns:
-        sources = [
-            f"{field} from {' + '.join(map(quoted, titles))}"
-            for field, titles in plan.columns.items()
-        ]
-        console.print_note(f"read: {', '.join(sources)}")
+def print_readings(preview: Preview) -> None:
+    """Print which columns were read as what, and the table of their values."""
+    sources = [
+        f"{field} from {' + '.join(map(quoted, titles))}"
+        for field, titles in preview.plan.columns.items()
+    ]
+    readings = worth_showing(preview.readings)
+    console.print_note(f"read: {', '.join(sources)}", *readings_table(readings))
+    if has_ignored_differences(readings):
+        console.print_note(
+            "note: an ignored value leaves nobody out; to do that, add --where 'COLUMN!=VALUE'"
+        )
+
+
+def print_findings(plan: Plan) -> None:
+    """Print the list's errors and notes."""
     for finding in summarize(plan.findings):
         console.print_note(str(finding))
 
@@ -219,6 +229,7 @@ def _import_json(preview: Preview, recoded: list[str], done: int) -> dict[str, o
         "corrected_by_hand": [correction._asdict() for correction in plan.by_hand],
         "notes": [str(finding) for finding in plan.findings],
         "columns": {name: list(titles) for name, titles in plan.columns.items()},
+        "readings": [reading.as_json() for reading in preview.readings],
         "done": done,
         "without_code": [voter.name for voter in preview.without_code],
         "new_codes": recoded,

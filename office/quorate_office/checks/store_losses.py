@@ -43,7 +43,7 @@ _LOST = {
         ),
     ),
     **dict.fromkeys(
-        ("import_settings", "corrections", "exposed_codes"),
+        ("import_settings", "seen_values", "corrections", "exposed_codes"),
         Message(
             "what earlier imports noted may be missing; check the next import's preview, and make "
             "new codes where an unfinished import has changed an address",

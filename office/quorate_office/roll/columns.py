@@ -1,11 +1,13 @@
 """Finds the header of a member list, and the column of each field.
 
+This guesser is frozen, like the vocabulary's table `import` from which it has its headings. It
+stays because released scripts rely on what an import reads unasked. Add no heading and no rule: the
+user names any other column with `--map`, `suggestions.py` offers it, and `list_readings.py` shows
+the values of the columns that are not read.
+
 Headings are compared by their letters and digits alone, so `First_Name` is `first name`. Where
 they leave a doubt, the cells below them decide. A *place* is the index of a column. A name such as
 `<import.votes>` in a pattern stands for that entry of the vocabulary, in all its languages.
-
-Scripts rely on what an import reads unasked, so that comes only from the vocabulary's frozen table
-`import`. `suggestions.py` offers the columns that have other headings.
 """
 
 import re
@@ -380,7 +382,8 @@ def _header_error(row: Row | None, path: Path, named: Mapping[str, str]) -> Head
     listed = ", ".join(map(repr, titles)) or "nothing"
     missing = _missing_fields(named, _match_headings(row, named)) if row else []
     if row and missing:
-        problem = f"--map: there is no column {named[missing[0]]!r}; line {row.line} has {listed}"
+        where = f"line {row.line}" if row.line else "a list without headings"
+        problem = f"--map: there is no column {named[missing[0]]!r}; {where} has {listed}"
         return HeaderError(f"{path}: {problem}", titles)
     return HeaderError(
         f"{path}: no column has the names: a line must say what the columns are, and line "

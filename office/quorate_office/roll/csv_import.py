@@ -1,7 +1,7 @@
 """Finds the voters in a member list, and every error in it.
 
-The header names the columns, in any order; other columns are ignored. All errors are reported
-together, so that the file needs fixing only once.
+The header names the columns, in any order; other columns are ignored, and `list_readings` reports
+their values. All errors are reported together, so that the file needs fixing only once.
 
 An *owner* is a member with several lines, such as one for each flat. With `sums_weights`, those
 lines become one entry, whose weight is their sum.
@@ -9,7 +9,7 @@ lines become one entry, whose weight is their sum.
 
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import date
 from functools import partial
 from pathlib import Path
@@ -19,6 +19,7 @@ from typing import NamedTuple
 from quorate_client import LocalError
 from quorate_common.messages import Message
 from quorate_counting.formats.model import excerpt, listing
+from quorate_counting.formats.readings import Reading
 from quorate_counting.formats.table import (
     Row,
     RowLabels,
@@ -30,6 +31,7 @@ from quorate_office.roll import entry_checks
 from quorate_office.roll.accounts import find_account_column, read_accounts
 from quorate_office.roll.columns import (
     ACCOUNT,
+    NAME_PARTS,
     Columns,
     HeaderError,
     are_row_numbers,
@@ -59,7 +61,18 @@ from quorate_office.roll.entries import (
     without_leading_zeros,
 )
 from quorate_office.roll.findings import Finding, note
+from quorate_office.roll.first_line import (
+    FirstLine,
+    as_column_names,
+    guess_fields,
+    judge_first_line,
+    likeliest_header,
+    numbered_header,
+    split_titles,
+    with_unique_headings,
+)
 from quorate_office.roll.languages import parse_language, unknown_language
+from quorate_office.roll.list_readings import ReadList, list_readings
 from quorate_office.roll.memberships import one_row_each, rows_by_owner
 from quorate_office.roll.shares.column import ColumnScale, Weights
 from quorate_office.roll.shares.reading import Scale, ShareColumn
@@ -75,6 +88,7 @@ __all__ = [
     "find_entries",
     "read_member_list",
     "read_whole_list",
+    "read_with_readings",
     "read_with_unit",
     "without_remarks",
 ]
@@ -104,6 +118,7 @@ class ListOptions:
         find_scale: returns the scale of the shares on the roll. An import sets it.
         sums_weights: add up the lines of one owner. An import does as the last one for None.
         suggested: the fields of `named` whose columns a form has filled in by itself.
+        has_headings: whether the first line has headings, and no member. For None, its cells say.
     """
 
     encoding: str | None = None
@@ -119,6 +134,7 @@ class ListOptions:
     find_scale: Callable[[], Scale] = Scale
     sums_weights: bool | None = None
     suggested: Collection[str] = ()
+    has_headings: bool | None = None
 
 
 class WholeList(NamedTuple):
@@ -159,6 +175,14 @@ def read_with_unit(data: bytes, path: Path, options: ListOptions) -> tuple[Entri
 
 def read_whole_list(data: bytes, path: Path, options: ListOptions) -> WholeList:
     """Like `read_with_unit`, with the whole scale and the accounts."""
+    whole_list, _ = read_with_readings(data, path, options)
+    return whole_list
+
+
+def read_with_readings(
+    data: bytes, path: Path, options: ListOptions
+) -> tuple[WholeList, Sequence[Reading]]:
+    """Like `read_whole_list`, with the table of readings."""
     tables = parse_tables(data, path, options.encoding, options.sheet)
     with_names = [table for table in tables if has_header(table.rows, options.named)]
     if len(with_names) > 1:
@@ -171,16 +195,17 @@ def read_whole_list(data: bytes, path: Path, options: ListOptions) -> WholeList:
             )
         )
     table = max(with_names or tables, key=lambda table: len(table.rows))
-    whole_list = _find_entries(table.rows, path, options)
+    whole_list, readings = _find_entries(table.rows, path, options)
     whole_list.entries.findings[:0] = _workbook_notes(table, tables)
-    return whole_list
+    return whole_list, readings
 
 
 def find_entries(
     rows: Sequence[Row], path: Path, *, named: Mapping[str, str] | None = None
 ) -> Entries:
     """Like `read_member_list`, for a table's rows."""
-    return _find_entries(rows, path, ListOptions(named=named or {})).entries
+    whole_list, _ = _find_entries(rows, path, ListOptions(named=named or {}))
+    return whole_list.entries
 
 
 def _workbook_notes(table: Table, tables: Sequence[Table]) -> Iterator[Finding]:
@@ -192,15 +217,20 @@ def _workbook_notes(table: Table, tables: Sequence[Table]) -> Iterator[Finding]:
         yield note(0, Message(text, code="rows-hidden"))
 
 
-def _find_entries(rows: Sequence[Row], path: Path, options: ListOptions) -> WholeList:
+def _find_entries(
+    rows: Sequence[Row], path: Path, options: ListOptions
+) -> tuple[WholeList, Sequence[Reading]]:
     findings = list[Finding]()
+    if rows and _lacks_headings(rows, path, options, findings):
+        rows, options = _with_numbered_columns(rows, path, options, findings)
     layout = _find_layout(rows, path, options, findings)
     header = layout.header
     columns = layout.columns
     titles = column_titles(header, columns | layout.account)
 
     reasons = dict[int, tuple[str, str]]()
-    passed, filter_notes = apply_filters(header, layout.rows, options.filters, path, reasons)
+    unique_header = with_unique_headings(header)
+    passed, filter_notes = apply_filters(unique_header, layout.rows, options.filters, path, reasons)
     findings += filter_notes
     left_out = _left_out(layout.rows, passed, columns)
     member_rows, owners_rows = _group_rows(layout, passed, options, findings)
@@ -213,7 +243,7 @@ def _find_entries(rows: Sequence[Row], path: Path, options: ListOptions) -> Whol
         if reader.mistakes >= MAX_MISTAKES:
             text = f"the check stopped after {MAX_MISTAKES:,} errors; is this the right file?"
             stopped = Finding(0, Message(text, code="csv-too-many-errors", most=MAX_MISTAKES))
-            return WholeList(Entries(voters, [stopped, *findings], titles), weights.scale, {})
+            return WholeList(Entries(voters, [stopped, *findings], titles), weights.scale, {}), ()
         if entry := reader.read(owners_rows.get(row.line) or [row]):
             voters.append(entry)
 
@@ -243,7 +273,73 @@ def _find_entries(rows: Sequence[Row], path: Path, options: ListOptions) -> Whol
         guessed=layout.guessed,
         reasons=reasons,
     )
-    return WholeList(entries, weights.scale, accounts)
+    read = ReadList(
+        header=unique_header,
+        rows=layout.rows,
+        columns=columns | layout.account,
+        filtered=_filtered_places(header, options.filters),
+        reasons=reasons,
+        describe_weight=weights.describe,
+    )
+    return WholeList(entries, weights.scale, accounts), list_readings(read)
+
+
+def _lacks_headings(
+    rows: Sequence[Row], path: Path, options: ListOptions, findings: list[Finding]
+) -> bool:
+    """Return whether the first line is a member. Raises LocalError if the user must say that."""
+    if options.has_headings is not None:
+        return not options.has_headings
+    try:
+        index, columns = find_columns(rows, path, options.named)
+    except HeaderError:
+        return judge_first_line(rows[likeliest_header(rows) :]) is FirstLine.MEMBER
+    if not _maps_name(options):
+        return False
+
+    first = rows[index]
+    verdict = judge_first_line(rows[index:], columns["name"])
+    name = excerpt(first.text(columns["name"]))
+    if verdict is FirstLine.MAYBE_MEMBER:
+        raise LocalError(
+            f"{path}: line {first.line}: {name} may be a member or a heading; add --no-headings "
+            "for a member, or --headings for a heading"
+        )
+    if verdict is FirstLine.MAYBE_HEADINGS:
+        text = f"{name} is read as a heading; if it is a member, add --no-headings"
+        findings.append(note(first.line, Message(text, code="heading-assumed", name=name)))
+    return verdict is FirstLine.MEMBER
+
+
+def _maps_name(options: ListOptions) -> bool:
+    return any(options.named.get(name) for name in ("name", *NAME_PARTS))
+
+
+def _with_numbered_columns(
+    rows: Sequence[Row], path: Path, options: ListOptions, findings: list[Finding]
+) -> tuple[list[Row], ListOptions]:
+    """Give headings to a list without any. Options may name a column by its first cell too."""
+    titles, members = split_titles(rows)
+    first = members[0]
+    header = numbered_header(members)
+    if not _maps_name(options):
+        fields = {"name": [0]} | guess_fields(members)
+        unnamed = {name: places for name, places in fields.items() if name not in options.named}
+        cells = listing(first.filled)
+        raise HeaderError(
+            f"{path}: no column has the names: the list has no headings, and line {first.line} has "
+            f"{cells}; say which one by --map name=COLUMN, such as {map_options(header, unnamed)}",
+            first.filled,
+        )
+    if options.has_headings is None:
+        text = "the list has no headings, so this line is a member; if it is not, add --headings"
+        findings.append(note(first.line, Message(text, code="first-line-is-member")))
+    named = {name: as_column_names(title, first) for name, title in options.named.items()}
+    filters = [
+        condition._replace(column=as_column_names(condition.column, first))
+        for condition in options.filters
+    ]
+    return [*titles, header, *members], replace(options, named=named, filters=filters)
 
 
 def _find_layout(
@@ -343,12 +439,15 @@ def _find_or_suggest_columns(
     try:
         return find_columns(rows, path, named)
     except HeaderError as error:
-        index = guess_header(rows) if rows and not named.get("name") else None
-        if index is None:
+        if not rows or not rows[likeliest_header(rows)].line:  # Numbered columns are on no line.
             raise
-        suggested = suggest_columns(rows[index], rows[index + 1 :], {})
-        if "name" not in suggested:
-            raise
+        index = None if named.get("name") else guess_header(rows)
+        suggested = {} if index is None else suggest_columns(rows[index], rows[index + 1 :], {})
+        if index is None or "name" not in suggested:
+            if judge_first_line(rows[likeliest_header(rows) :]) is FirstLine.HEADINGS:
+                raise
+            text = f"{error}; if that line is a member, add --no-headings"
+            raise HeaderError(text, error.titles) from None
         unnamed = {name: places for name, places in suggested.items() if name not in named}
         options = map_options(rows[index], unnamed)
         text = f"{error}; if the headings mean what they seem to, add {options}"
@@ -359,15 +458,21 @@ def _unused_note(
     header: Row, rows: Sequence[Row], unused: Sequence[int], filters: Sequence[Filter]
 ) -> Iterator[Finding]:
     """Name the columns that are neither read nor filtered. One without a heading is `#3`."""
-    filtered = {find_column(header, condition.column) for condition in filters}
+    filtered = _filtered_places(header, filters)
     names = [repr(header.cells[place]) for place in unused if place not in filtered]
     for place, title in enumerate(header.cells):
-        if not title and any(row.text([place]) for row in rows):
+        if not title and place not in filtered and any(row.text([place]) for row in rows):
             names.append(f"#{place + 1}")
     if names:
         listed = ", ".join(names)
         text = f"columns that are not used: {listed}; use --map to assign them"
         yield note(header.line, Message(text, code="csv-unused-columns", columns=listed))
+
+
+def _filtered_places(header: Row, filters: Sequence[Filter]) -> set[int]:
+    unique_header = with_unique_headings(header)
+    places = [find_column(unique_header, condition.column) for condition in filters]
+    return {place for place in places if place is not None}
 
 
 def _guess_columns(

@@ -2,24 +2,34 @@
 
 They are kept for each set of headings, so a short list of latecomers does not displace those of
 the yearly export.
+
+The values that the officer has *seen* at the desk are saved and replaced together with the filters.
+So a seen value without a filter is one that they chose to import.
 """
 
+import hashlib
 import json
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
+from types import MappingProxyType
 from typing import NamedTuple
 
-from quorate_counting.formats.table import Row
+from quorate_counting.formats.table import Row, fold
 from quorate_office.roll.columns import ACCOUNT, find_column
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_import import ListOptions
 from quorate_office.roll.eligibility import Filter
 from quorate_office.roll.entries import Entries
-from quorate_office.roll.inspection import ListOverview
+from quorate_office.roll.inspection import Column, ListOverview, Value
 
 _PERSONAL = ("name", "email", "member number", ACCOUNT)
 """A filter on these fields names a person, whom erasure could not find. It is not kept."""
+_MAX_SEEN = 2000
+"""The most values that are remembered for one list. The desk asks about further ones again."""
+
+Seen = Mapping[str, Sequence[str]]
+"""The hashes of values by heading. A value may be a remark about a person, so it is not kept."""
 
 
 class Remembered(NamedTuple):
@@ -29,11 +39,29 @@ class Remembered(NamedTuple):
         named: headings by field, as in `ListOptions`.
         filters: the earlier filters that this file has a column for.
         missing: the headings that the earlier import used and this file lacks.
+        seen: the values that the officer has seen in the columns that this file has.
     """
 
     named: dict[str, str]
     filters: list[Filter]
     missing: list[str]
+    seen: Seen = MappingProxyType({})
+
+    def unseen(self, column: Column) -> list[Value]:
+        """Return the values of a column about which the officer has not decided."""
+        hashes = self.seen.get(column.title, ())
+        return [value for value in column.values if _hash(value) not in hashes]
+
+    def seen_with(self, overview: ListOverview) -> Seen:
+        """Return the values that the officer has seen after looking at this file's."""
+        seen = dict[str, list[str]]()
+        room = _MAX_SEEN
+        for column in overview.columns:
+            hashes = [*map(_hash, column.values), *self.seen.get(column.title, ())]
+            if kept := list(dict.fromkeys(hashes))[:room]:
+                seen[column.title] = kept
+                room -= len(kept)
+        return seen
 
     def columns(self, overview: ListOverview) -> dict[str, list[str]]:
         """Return `named` with a list of headings for each field."""
@@ -59,6 +87,7 @@ class ImportSettings(NamedTuple):
     headings: list[str]
     named: dict[str, str]
     filters: list[Filter]
+    seen: Seen = MappingProxyType({})
 
     @classmethod
     def of(cls, entries: Entries, options: ListOptions) -> "ImportSettings":
@@ -67,7 +96,12 @@ class ImportSettings(NamedTuple):
         for field in _PERSONAL:
             personal_columns += entries.columns.get(field, ())
         filters = _except_on(options.filters, personal_columns)
-        return cls(sorted(entries.headings), dict(options.named), filters)
+        # In a list without headings, the options may name a column by its first member's cell.
+        named = {
+            field: "+".join(entries.columns.get(field, [heading])) if heading else ""
+            for field, heading in options.named.items()
+        }
+        return cls(sorted(entries.headings), named, filters)
 
     def save(self, codes: CodeList) -> None:
         """Keep them for the next import."""
@@ -75,24 +109,35 @@ class ImportSettings(NamedTuple):
         with codes.saving(), codes.store.transaction() as database:
             sql = "REPLACE INTO import_settings VALUES (?, ?, ?, ?)"
             database.execute(sql, (codes.rows.name, *as_json))
+            seen = (codes.rows.name, json.dumps(self.headings), json.dumps(dict(self.seen)))
+            database.execute("REPLACE INTO seen_values VALUES (?, ?, ?)", seen)
+
+
+def _hash(value: Value) -> str:
+    """Return a value's short hash. It changes when a date in it has passed."""
+    text = f"{fold(value.spellings[0])} {value.seems_lapsed} {value.has_left}"
+    return hashlib.sha256(text.encode()).hexdigest()[:16]
 
 
 def earlier_settings(codes: CodeList) -> list[ImportSettings]:
     """Return the settings of earlier imports, the latest first."""
-    sql = "SELECT headings, named, filters FROM import_settings WHERE list = ? ORDER BY rowid DESC"
+    sql = """SELECT headings, named, filters, hashes
+        FROM import_settings LEFT JOIN seen_values USING (list, headings)
+        WHERE list = ? ORDER BY import_settings.rowid DESC"""
     return [
         ImportSettings(
             headings=json.loads(headings),
             named=json.loads(named),
             filters=[Filter(*values) for values in json.loads(filters)],
+            seen=json.loads(hashes or "{}"),
         )
-        for headings, named, filters in codes.store.query(sql, (codes.rows.name,))
+        for headings, named, filters, hashes in codes.store.query(sql, (codes.rows.name,))
     ]
 
 
 def is_familiar(codes: CodeList, overview: ListOverview) -> bool:
     """Return whether a list with these very headings was imported before."""
-    titles = {column.title for column in overview.columns}
+    titles = {column.title for column in overview.columns if column.has_heading}
     return any(set(settings.headings) == titles for settings in earlier_settings(codes))
 
 
@@ -115,13 +160,23 @@ def recall(codes: CodeList, overview: ListOverview) -> Remembered:
         if guessed and any(find_column(header, part) is None for part in parts):
             continue  # its heading has changed, and is recognised
         titles = [_present_title(header, part, remembered.missing) for part in parts]
-        if all(titles) and titles != guessed:
+        is_default = titles == guessed and overview.has_headings
+        if all(titles) and not is_default:
             remembered.named[field] = "+".join(titles)
 
     for condition in last.filters:
         if title := _present_title(header, condition.column, remembered.missing):
             remembered.filters.append(condition._replace(column=title))
-    return remembered
+    return remembered._replace(seen=_seen_in(header, last.seen))
+
+
+def _seen_in(header: Row, seen: Seen) -> Seen:
+    """Return the seen values of a file's columns. Those of others go, as their filters do."""
+    present = dict[str, Sequence[str]]()
+    for heading, hashes in seen.items():
+        if title := _present_title(header, heading, []):
+            present[title] = hashes
+    return present
 
 
 def _likeness(header: Row, settings: ImportSettings) -> float:

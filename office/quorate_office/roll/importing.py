@@ -22,6 +22,7 @@ from quorate_common import sample_members
 from quorate_common.messages import Message
 from quorate_counting.display import quoted
 from quorate_counting.formats.model import listing
+from quorate_counting.formats.readings import Reading
 from quorate_counting.shares import WeightUnit
 from quorate_office.roll import intents
 from quorate_office.roll.accounts import Stored, comparable_accounts, save_accounts, stored_accounts
@@ -33,7 +34,7 @@ from quorate_office.roll.apply import (
 )
 from quorate_office.roll.corrections import Replaced, end_corrections, replaced_values
 from quorate_office.roll.credentials import CodeList
-from quorate_office.roll.csv_import import ListOptions, WholeList, read_whole_list
+from quorate_office.roll.csv_import import ListOptions, WholeList, read_with_readings
 from quorate_office.roll.electorates.announced import Replaced as Replacement
 from quorate_office.roll.electorates.upkeep import (
     Renewal,
@@ -126,6 +127,7 @@ class Preview:
         roll_weight: the sum of all members' weights after the import.
         filtered: the lines that a filter leaves out.
         is_resumed: whether an earlier import was killed, so that this one has work to finish.
+        readings: how the values of the file's columns were read.
     """
 
     choices: ImportChoices
@@ -143,6 +145,7 @@ class Preview:
     roll_weight: int = 0
     filtered: Sequence[FilteredLine] = ()
     is_resumed: bool = False
+    readings: Sequence[Reading] = ()
 
     @property
     def changes_unit(self) -> bool:
@@ -245,7 +248,11 @@ def unused_settings(codes: CodeList | None, file: MemberList) -> Remembered:
         content, path, options = file
         with suppress(LocalError):  # the preview explains it
             overview = inspect_member_list(
-                content, path, encoding=options.encoding, sheet=options.sheet
+                content,
+                path,
+                encoding=options.encoding,
+                sheet=options.sheet,
+                has_headings=options.has_headings,
             )
             return recall(codes, overview).beyond(options)
     return Remembered({}, [], [])
@@ -257,7 +264,7 @@ def preview_import(
     """Compare a list with the roll. Raises LocalError if it cannot be read at all."""
     former_shares = share_settings(codes)
     options = _with_stored_shares(file.options, former_shares)
-    member_list, roll = _read_list_and_roll(
+    member_list, readings, roll = _read_list_and_roll(
         client, codes, file._replace(options=options), former_shares
     )
     entries = member_list.entries
@@ -301,6 +308,7 @@ def preview_import(
             FilteredLine(entry.name, *entries.reasons[entry.line]) for entry in entries.left_out
         ],
         is_resumed=bool(import_warnings(codes)),
+        readings=readings,
     )
     return replace(preview, refusal=preview.refusal or _unit_refusal(client, codes, preview))
 
@@ -316,7 +324,7 @@ def _with_stored_shares(options: ListOptions, stored: ShareSettings) -> ListOpti
 
 def _read_list_and_roll(
     client: Client, codes: CodeList | None, file: MemberList, stored: ShareSettings
-) -> tuple[WholeList, list[Voter]]:
+) -> tuple[WholeList, Sequence[Reading], list[Voter]]:
     """Read the file, and then the roll. Only shares may need the roll while the file is read."""
 
     @cache
@@ -331,10 +339,10 @@ def _read_list_and_roll(
         return stored.scale(Counter(_weights_by_login(read_roll()).values()))
 
     options = replace(file.options, find_scale=find_scale)
-    member_list = read_whole_list(file.content, file.path, options)
+    member_list, readings = read_with_readings(file.content, file.path, options)
     roll = read_roll()
     read_roll.cache_clear()
-    return member_list, roll
+    return member_list, readings, roll
 
 
 def _make_plan(  # noqa: PLR0913 - what the preview keeps too

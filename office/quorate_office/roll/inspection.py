@@ -6,7 +6,7 @@ that they have resigned or died. `eligibility` has both tests.
 """
 
 from collections import Counter
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import date
@@ -16,7 +16,8 @@ from typing import NamedTuple
 
 from quorate_client import LocalError
 from quorate_client.errors import local_error
-from quorate_counting.formats.table import Row, Table, fold, read_tables
+from quorate_counting.formats.readings import MAX_IGNORED_VALUES
+from quorate_counting.formats.table import Row, fold, read_tables
 from quorate_counting.formats.table_limits import TableLimits
 from quorate_counting.formats.text import InputError
 from quorate_counting.vocabulary import Headings
@@ -27,10 +28,8 @@ from quorate_office.roll.columns import (
     are_row_numbers,
     column_titles,
     find_by_content,
-    find_column,
     find_columns,
     find_shares,
-    guess_header,
     has_header,
     is_guess,
     possible_weights,
@@ -39,11 +38,21 @@ from quorate_office.roll.columns import (
 from quorate_office.roll.csv_import import without_remarks
 from quorate_office.roll.csv_table import parse_rows, parse_tables
 from quorate_office.roll.eligibility import Filter, comparable, former_test, lapsed_test
+from quorate_office.roll.first_line import (
+    FirstLine,
+    guess_fields,
+    judge_first_line,
+    likeliest_header,
+    numbered_header,
+    split_titles,
+    with_unique_headings,
+)
 from quorate_office.roll.languages import parse_language
+from quorate_office.roll.list_readings import are_contact_details
 from quorate_office.roll.suggestions import suggest_columns
 
 SAMPLE_ROWS = 5
-MAX_VALUES = 12
+MAX_VALUES = MAX_IGNORED_VALUES
 """A filter offers at most so many values. Among more, it offers only those of lapsed members."""
 ENCODINGS = ("cp1252", "cp1250", "mac-roman", "cp1251", "cp1253", "cp1254")
 """The encodings that spreadsheets write instead of Unicode, the commonest first."""
@@ -67,11 +76,15 @@ class Value(NamedTuple):
 
 
 class Column(NamedTuple):
-    """A column that has a heading. `values` is empty unless it is suitable for a filter."""
+    """A column of the list. `values` is empty unless it is suitable for a filter.
+
+    One without a heading of its own is called `column 3`. It can filter, but gives no field.
+    """
 
     title: str
     sample: Sequence[str]
     values: Sequence[Value]
+    has_heading: bool = True
 
     @property
     def has_lapsed(self) -> bool:
@@ -101,11 +114,13 @@ class ListOverview:
         sheet: the sheet's name, or "" for CSV.
         sheets: the names of all sheets that are not empty.
         rows: the number of rows, without titles and totals.
-        columns: the columns that have a heading, in the file's order.
+        columns: the columns that have a heading or `values`, in the file's order.
         fields: the headings that each field would be read from. It lacks unrecognised names.
         is_plain: it has no weights or accounts, and neither its sheet nor a column is a guess.
         may_have_weights: a column has weights, or looks as if it might.
         suggested: like `fields`, for headings that are read only if the officer agrees.
+        has_headings: False if the first line is read as a member.
+        first_line: what the cells say about that line.
     """
 
     sheet: str
@@ -116,6 +131,8 @@ class ListOverview:
     is_plain: bool = False
     may_have_weights: bool = False
     suggested: Mapping[str, Sequence[str]] = field(default_factory=dict[str, Sequence[str]])
+    has_headings: bool = True
+    first_line: FirstLine = FirstLine.HEADINGS
 
     def left_out(self, filters: Iterable[Filter]) -> dict[Filter, tuple[int, int]]:
         """Return the filters that leave out an offered value, with its column's and own index."""
@@ -131,11 +148,13 @@ class ListOverview:
                 offered[condition] = position
         return offered
 
-    def without_former(self) -> list[Filter]:
-        """Return the filters that leave out those who have plainly left or died."""
+    def without_former(
+        self, undecided: Callable[[Column], Sequence[Value]] = lambda column: column.values
+    ) -> list[Filter]:
+        """Return the filters for the `undecided` values that say a member has left or died."""
         filters = list[Filter]()
         for column in self.columns:
-            departed = [value for value in column.values if value.has_left]
+            departed = [value for value in undecided(column) if value.has_left]
             filters += column.without(departed)
         return filters
 
@@ -149,20 +168,39 @@ class ListOverview:
 
 
 def inspect_member_list(
-    data: bytes, path: Path, *, encoding: str | None = None, sheet: str = ""
+    data: bytes,
+    path: Path,
+    *,
+    encoding: str | None = None,
+    sheet: str = "",
+    has_headings: bool | None = None,
 ) -> ListOverview:
-    """Return an overview of a sheet, by default the longest with names. Raises LocalError."""
+    """Return an overview of a sheet, by default the longest with names. Raises LocalError.
+
+    Unless `has_headings` says otherwise, a first line that may be a member is read as one.
+    """
     tables = parse_tables(data, path, encoding)
     chosen = [table for table in tables if fold(table.sheet) == fold(sheet)]
     with_names = [table for table in tables if has_header(table.rows, {})]
     table = max(chosen or with_names or tables, key=lambda table: len(table.rows))
 
-    header_index, fields = _find_header(table, path)
-    header = table.rows[header_index]
-    rows = without_remarks(table.rows, header_index, fields, [])
+    all_rows = table.rows
+    header_index, fields = _find_header(all_rows, path)
+    first_line = FirstLine.HEADINGS if fields else judge_first_line(all_rows[header_index:])
+    if has_headings is None:
+        has_headings = first_line not in {FirstLine.MEMBER, FirstLine.MAYBE_MEMBER}
+    if not has_headings:
+        _, members = split_titles(all_rows)
+        all_rows = [numbered_header(members), *members]
+        header_index = 0
+        fields = guess_fields(members)
+    header = all_rows[header_index]
+    rows = without_remarks(all_rows, header_index, fields, [])
     _add_guessed_fields(header, rows, fields, path)
     suggested = suggest_columns(header, rows, fields)
     likely_fields = fields | suggested
+    if rows and "name" not in likely_fields:  # or a short list's names would pass for statuses
+        likely_fields["name"] = guess_fields(rows).get("name", [])[:1]
     columns = _describe_columns(header, rows, likely_fields)
 
     has_weights = "weight" in likely_fields or any(possible_weights(header, rows, fields))
@@ -183,6 +221,8 @@ def inspect_member_list(
         is_plain=not needs_officer,
         may_have_weights=has_weights or any(map(_has_whole_numbers, columns)),
         suggested=column_titles(header, suggested),
+        has_headings=has_headings,
+        first_line=first_line,
     )
 
 
@@ -200,15 +240,15 @@ def _describe_columns(header: Row, rows: Sequence[Row], fields: Columns) -> list
     for name in ("email", "member number", ACCOUNT):
         personal.update(fields.get(name, ()))
     columns = list[Column]()
-    for place, title in enumerate(header.cells):
-        if find_column(header, title) != place:  # it has no heading, or repeats one
-            continue
+    for place, title in enumerate(with_unique_headings(header).cells):
         sample = [row.text([place]) for row in rows[:SAMPLE_ROWS]]
         values: Sequence[Value] = ()
         if place not in personal:
             cells = [row.text([place]) for row in rows]
             values = _filter_values(title, cells, is_name=place in fields.get("name", ()))
-        columns.append(Column(title, sample, values))
+        has_heading = title == header.cells[place]
+        if has_heading or values:
+            columns.append(Column(title, sample, values, has_heading))
     return columns
 
 
@@ -250,32 +290,25 @@ def _non_ascii_cells(rows: Iterable[Row], first_line: int) -> Iterator[str]:
             yield from (cell for cell in row.cells if not cell.isascii())
 
 
-def _find_header(table: Table, path: Path) -> tuple[int, Columns]:
+def _find_header(rows: Sequence[Row], path: Path) -> tuple[int, Columns]:
     """Return the header's index and the fields. Unknown headings give no fields."""
-    if not table.rows:
+    if not rows:
         raise local_error(f"{path}: this file is empty", code="csv-empty")
     try:
-        return find_columns(table.rows, path, {})
+        return find_columns(rows, path, {})
     except LocalError:
-        index = guess_header(table.rows)
-    if index is None:
-        raise local_error(
-            f"{path}: your list has no headings; add a first line that says what each column is, "
-            "such as Name and E-mail",
-            code="headings-missing",
-        )
-    return index, {}
+        return likeliest_header(rows), {}
 
 
 def _filter_values(title: str, cells: Sequence[str], *, is_name: bool) -> list[Value]:
     """Return the values by which a column can filter the members, the commonest first."""
     values = _distinct_values(title, cells, is_name=is_name)
-    if is_name or len(values) > MAX_VALUES:  # such as remarks, of which a few say "deceased"
+    filled = [value for value in values if value.spellings[0]]
+    if is_name or len(filled) > MAX_VALUES:  # such as remarks, of which a few say "deceased"
         return _lapsed_values(values)
-    is_useful = any(
-        value.seems_lapsed or (value.rows > 1 and value.spellings[0]) for value in values
-    )
-    return sorted(values, key=lambda value: -value.rows) if is_useful else []
+    if are_contact_details(Counter(cells)) and not any(value.seems_lapsed for value in values):
+        return []
+    return sorted(values, key=lambda value: -value.rows)
 
 
 def _distinct_values(title: str, cells: Sequence[str], *, is_name: bool) -> list[Value]:

@@ -164,7 +164,6 @@ def _keeping_the_roll(window: Window, name: str) -> Iterator[str]:
     window.press("#columns button")
     yield "list, with mistakes"
     upload(f"name,group,paid\n{name},staff,yes\nLapsed,staff,no\n")
-    window.press("main a[href='/roll/columns']")
     page.uncheck("#filters label:has-text('no') input")
     yield "list, columns"
     window.press("#columns button")

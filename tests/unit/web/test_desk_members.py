@@ -60,6 +60,11 @@ def text(response):
     return " ".join(unescape(re.sub("</?bdi[^>]*>", "", response.text)).split())
 
 
+def words(response):
+    """Return a page's text without any markup."""
+    return " ".join(re.sub("<[^>]*>", " ", text(response)).split())
+
+
 def form(response, action):
     """Return a form's fields as a browser would send them."""
     [html] = re.findall(rf'<form[^>]* action="{action}".*?</form>', response.text, re.DOTALL)
@@ -201,6 +206,19 @@ def upload(desk, content):
     return desk.post("/roll/upload", files={"file": ("members.csv", content)})
 
 
+def accept(desk, columns):
+    """Send the form for the columns as the desk has proposed it."""
+    return desk.post("/roll/look", data=form(columns, "/roll/look"))
+
+
+def untick(columns, value):
+    """Return the form for the columns without the box of one value."""
+    [box] = re.findall(rf'value="([0-9.]+)" checked><span>{value} <', text(columns))
+    filled = form(columns, "/roll/look")
+    filled["keep"].remove(box)
+    return filled
+
+
 @pytest.mark.long
 @pytest.mark.parametrize(("answer", "logins"), [("keep", {"Al", "Bo"}), ("remove", {"Al"})])
 def test_next_years_import_has_the_same_choices_and_asks_who_drops_out(
@@ -219,7 +237,8 @@ def test_next_years_import_has_the_same_choices_and_asks_who_drops_out(
 
 
 def test_former_members_are_named_and_left_out_until_their_box_is_ticked(desk):
-    plan = upload(desk, "Name,Status\nAl,Active\nBo,Deceased\nCy,Resigned\nDi,Active\n")
+    listed = "Name,Status\nAl,Active\nBo,Deceased\nCy,Resigned\nDi,Active\n"
+    plan = accept(desk, upload(desk, listed))
     assert re.search(r"Bo \(Status: Deceased\).*Cy \(Status: Resigned\).*Import 2 m", text(plan))
     chosen = form(desk.get("/roll/columns"), "/roll/look")
     assert chosen["keep"] == ["1.0"]
@@ -227,9 +246,92 @@ def test_former_members_are_named_and_left_out_until_their_box_is_ticked(desk):
 
 
 def test_columns_that_may_decide_a_vote_are_not_skipped_in_silence(desk):
-    plan = text(upload(desk, "Name,Plots,Voting rights\nAl,1,yes\nBo,1,yes\nCy,3,no\n"))
-    assert re.search(r"Not used:.*Plots.* \(1, 3\).*Voting rights.* \(yes, no\)", plan)
+    columns = upload(desk, "Name,Plots,Voting rights\nAl,1,yes\nBo,1,yes\nCy,3,no\n")
+    plan = words(accept(desk, columns))
+    assert "Plots 3 (1) , 1 (2) Not used Voting rights no (1) , yes (2) Not used" in plan
     assert "Line 4:" in plan
+
+
+UNSEEN = "You have not yet seen all values in these columns:"
+ORDERS = "Name,Order\nAl,Valid\nBo,Valid\nCy,Refunded\n"
+
+
+def test_desk_asks_about_unseen_values_once_and_again_for_a_new_one(desk, cluster):
+    columns = upload(desk, ORDERS)
+    assert f"{UNSEEN} Order" in words(columns)
+    apply(desk, desk.post("/roll/look", data=untick(columns, "Refunded")))
+    assert cluster.voters.keys() == {"Al", "Bo"}
+
+    next_year = upload(desk, f"{ORDERS}Di,Valid\nEd,Refunded\n")
+    assert "Order Refunded (2) Left out Order Valid (3) Imported" in words(next_year)
+    apply(desk, next_year)
+    assert cluster.voters.keys() == {"Al", "Bo", "Di"}
+
+    columns = words(upload(desk, f"{ORDERS}Fay,Junior\n"))
+    assert "Junior 1 New value" in columns
+    assert columns.count("New value") == 1
+
+
+def test_decision_is_remembered_through_a_year_without_the_value(desk):
+    apply(desk, desk.post("/roll/look", data=untick(upload(desk, ORDERS), "Refunded")))
+    apply(desk, upload(desk, "Name,Order\nAl,Valid\nBo,Valid\nDi,Valid\n"))
+    assert "Cy (Order: Refunded)" in words(upload(desk, ORDERS))
+
+
+def test_decision_to_keep_a_resigned_member_is_remembered(desk):
+    listed = "Name,Status\nAl,Active\nBo,Resigned\n"
+    filled = form(upload(desk, listed), "/roll/look") | {"keep": ["1.0", "1.1"]}
+    apply(desk, desk.post("/roll/look", data=filled))
+    assert "There is nothing to change" in upload(desk, listed).text
+
+
+def test_import_without_the_columns_page_leaves_values_unseen_until_the_officer_looks(desk):
+    apply(desk, desk.post("/roll/look", files={"file": ("members.csv", ORDERS)}))
+    columns = upload(desk, ORDERS)
+    assert UNSEEN in columns.text
+    assert "There is nothing to change" in accept(desk, columns).text
+    assert "There is nothing to change" in upload(desk, ORDERS).text
+
+
+def test_unseen_columns_are_not_folded_and_need_no_heading(desk):
+    columns = upload(desk, "Name,A,B,C,\nAl,a,b,c,full\nBo,d,e,f,junior\n")
+    assert "More columns" not in columns.text
+    plan = desk.post("/roll/look", data=untick(columns, "junior"))
+    assert "Import 1 member<" in plan.text
+
+
+def test_short_list_of_names_and_addresses_gains_no_step_and_no_table(desk):
+    lines = [f"M{n} Ash,m{n}@example.org,{n} Elm Road,0171 55{n}" for n in range(5)]
+    plan = upload(desk, "\n".join(["Name,Email,Street,Phone", *lines]))
+    assert "Import 5 members" in plan.text
+    assert "How the values were read" not in plan.text
+
+
+@pytest.mark.parametrize(
+    "listed",
+    [
+        "Uma Ash <uma@example.org>\nVic Bay <vic@example.org>",
+        "Uma,Ash,uma@example.org\nVic,Bay,vic@example.org",
+        "Uma Ash\nVic Bay",
+    ],
+)
+def test_list_without_headings_keeps_its_first_member(desk, cluster, listed):
+    columns = upload(desk, listed)
+    assert "The first line is read as a member." in columns.text
+    apply(desk, accept(desk, columns))
+    assert cluster.voters.keys() == {"Uma Ash", "Vic Bay"}
+
+
+def test_officer_corrects_what_the_first_line_is(desk, cluster):
+    listed = "Tam Adi\nUma Ash\n"
+    upload(desk, listed)
+    filled = form(desk.get("/roll/columns?headings=yes"), "/roll/look")
+    apply(desk, desk.post("/roll/look", data=filled | {"column-name": ["Tam Adi"]}))
+    assert cluster.voters.keys() == {"Uma Ash"}
+    assert "There is nothing to change" in accept(desk, upload(desk, listed)).text
+
+    assert "No, it is a member" in upload(desk, "Al\nBo\n").text
+    assert "New members 2" in words(accept(desk, desk.get("/roll/columns?headings=no")))
 
 
 @pytest.mark.parametrize(
@@ -244,7 +346,7 @@ def test_chosen_removal_covers_only_the_shown_members_and_never_most_of_the_roll
     apply(desk, upload(desk, "Name\nAl\nBo\nCy\nDi\n"))
     apply(desk, upload(desk, "Name\nAl\n"), absent="remove")
     listed = "Name,Status\nAl,\nBo,\nCy,left\n"
-    plan = upload(desk, listed)
+    plan = accept(desk, upload(desk, listed))
     desk.post("/voter/save", data={"display_name": "Ed", "group": "members"})
     apply(desk, plan, absent="left-out")
     assert cluster.voters.keys() == {"Al", "Bo", "Cy", "Di", "Ed"}
@@ -319,7 +421,7 @@ def test_the_encoding_is_chosen_by_how_the_names_look(desk):
     assert "Jørg Müller" in desk.post("/roll/look", data=form(columns, "/roll/look")).text
 
 
-@pytest.mark.parametrize("content", [b"", b"%PDF-1.7\n", b"PK\x03\x04", b"Ada,ada@example.org\n"])
+@pytest.mark.parametrize("content", [b"", b"%PDF-1.7\n", b"PK\x03\x04"])
 def test_a_file_that_is_no_member_list_is_refused_at_the_upload(desk, content):
     refused = desk.post("/roll/upload", files={"file": ("members.csv", content)})
     assert (refused.status_code, 'id="flaw-file"' in refused.text) == (422, True)

@@ -137,6 +137,11 @@ class Weights:
             findings.append(Finding(row.line, message_of(error)))
             return 0
 
+    def describe(self, row: Row) -> str:
+        """Return a row's weight as it was read, for the table of readings."""
+        weight = self.weight_of(row, [])
+        return self.unit.format(weight) if weight else "-"
+
     def sum_of(self, name: str, rows: Sequence[Row], findings: list[Finding]) -> int:
         """Return the weight of an owner's rows together, and report the sum."""
         weights = [self.weight_of(row, findings) for row in rows]

@@ -17,6 +17,17 @@ SETTINGS = Table(
     key=("list", "headings"),
 )
 """The columns and filters that the officer has chosen, to be offered for a similar file."""
+SEEN_VALUES = Table(
+    "seen_values",
+    Holds.PLAIN,
+    """
+    CREATE TABLE seen_values (  -- beside the row of `import_settings`; hashes by heading, as JSON
+        list TEXT NOT NULL, headings TEXT NOT NULL, hashes TEXT NOT NULL, UNIQUE (list, headings)
+    );
+    """,
+    key=("list", "headings"),
+)
+"""The values that the officer had before them when they chose those filters."""
 SHARES = Table(
     "share_settings",
     Holds.PLAIN,
@@ -71,4 +82,4 @@ UNFINISHED = Table(
 )
 """The lists whose last import has begun, but not ended."""
 
-TABLES = (SETTINGS, SHARES, SCALES, CORRECTIONS, EXPOSED_CODES, UNFINISHED)
+TABLES = (SETTINGS, SEEN_VALUES, SHARES, SCALES, CORRECTIONS, EXPOSED_CODES, UNFINISHED)

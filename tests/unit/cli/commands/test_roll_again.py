@@ -2,6 +2,7 @@
 
 import io
 import json
+import re
 import sys
 from pathlib import Path
 
@@ -138,3 +139,45 @@ def test_an_import_that_stops_before_the_new_codes_offers_them_again(
     assert ("still work" in imported(terminal, moved, *options)) == (not options)
     assert (CodeList(FILE)["Ann Lee"].code == before) == (not options)
     assert "still work" not in imported(terminal, moved)
+
+
+def test_values_are_shown_before_the_question_and_in_json(terminal, monkeypatch):
+    listed = "Name,Order\nAl,Valid\nBo,Valid\nCy,Refunded\n"
+    for option in ("--dry-run", "--yes"):
+        assert re.search(r"Order +'Refunded' +ignored +1", imported(terminal, listed, option))
+    output, _ = terminal.ask("roll", "import", "members.csv", "--dry-run", "--json")
+    assert json.loads(output)["readings"] == [
+        {"column": "Order", "value": "Refunded", "read_as": "ignored", "detail": "", "count": 1},
+        {"column": "Order", "value": "Valid", "read_as": "ignored", "detail": "", "count": 2},
+    ]
+
+    monkeypatch.setattr(prompts, "in_terminal", lambda: True)
+    monkeypatch.setattr(sys, "stdin", io.StringIO("y\n"))
+    told = imported(terminal, listed, "--where", "Order!=Refunded")
+    assert re.search(r"(?s)'Refunded' +left out +1.*Remove them", told)
+
+
+def test_list_of_names_and_addresses_prints_no_table(terminal):
+    assert "READ AS" not in imported(terminal, ANN)
+
+
+def test_list_without_headings_is_imported_whole_and_its_columns_are_reused(terminal):
+    listed = "Uma Ash <uma@example.org>\nVic Bay <vic@example.org>\n"
+    assert "such as --map 'name=column 1'" in imported(terminal, listed, exit_code=6)
+    imported(terminal, listed, "--map", "name=column 1")
+    imported(terminal, f"Al Oak <al@example.org>\n{listed}", "--reuse")
+    imported(terminal, "Wil Cox\n", "--map", "name=column 1", "--no-headings")
+    assert voters(terminal) == ["Al Oak", "Uma Ash", "Vic Bay", "Wil Cox"]
+
+
+def test_member_whose_number_was_stored_with_a_mark_keeps_their_code(terminal, monkeypatch):
+    listed = "ID,Name,Email\n\ufeff7,Ann Lee,\u200eann@example.org\n"
+    with monkeypatch.context() as earlier_release:
+        earlier_release.setattr("quorate_counting.formats.table.clean", str)
+        earlier_release.setattr("quorate_counting.formats.table.trim", str.strip)
+        imported(terminal, listed)
+        [before] = CodeList(FILE)
+    assert (before.member_number, before.email) == ("\ufeff7", "")
+    assert "only in part" not in imported(terminal, listed)
+    [after] = CodeList(FILE)
+    assert (after.member_number, after.email, after.code) == ("7", "ann@example.org", before.code)

@@ -5,7 +5,6 @@ from pathlib import Path
 
 import pytest
 
-from quorate_client import LocalError
 from quorate_office.roll.csv_import import ListOptions, read_member_list
 from quorate_office.roll.eligibility import former_test
 from quorate_office.roll.inspection import inspect_member_list
@@ -62,13 +61,14 @@ def test_an_empty_heading_maps_a_field_to_no_column() -> None:
 def test_unknown_headings_are_offered_but_a_member_is_never_taken_for_them() -> None:
     overview = inspect_member_list(b"Who,Where\nAda,here\n", PATH)
     assert ([each.title for each in overview.columns], overview.fields) == (["Who", "Where"], {})
-    with pytest.raises(LocalError, match="no headings"):
-        inspect_member_list(b"Ada,ada@example.org\nBob,bob@example.org\n", PATH)
+    overview = inspect_member_list(b"Ada,ada@example.org\nBob,bob@example.org\n", PATH)
+    assert (overview.rows, overview.fields) == (2, {"name": ["column 1"], "email": ["column 2"]})
 
 
 def test_a_row_that_is_fuller_than_unknown_headings_does_not_replace_them() -> None:
     overview = inspect_member_list(b"Who,Where,\nAda,here,7\nBob,there,8\n", PATH)
-    assert ([each.title for each in overview.columns], overview.rows) == (["Who", "Where"], 2)
+    assert [column.title for column in overview.columns] == ["Who", "Where", "column 3"]
+    assert overview.rows == 2
 
 
 @pytest.mark.parametrize(

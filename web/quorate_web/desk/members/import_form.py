@@ -19,9 +19,10 @@ from typing import NamedTuple
 from quorate_common.memory import return_freed_memory
 from quorate_office.roll.csv_import import ListOptions
 from quorate_office.roll.eligibility import Filter
+from quorate_office.roll.first_line import FirstLine
 from quorate_office.roll.import_settings import Remembered, is_familiar, recall
 from quorate_office.roll.importing import ImportChoices, MemberList
-from quorate_office.roll.inspection import ListOverview, inspect_member_list
+from quorate_office.roll.inspection import Column, ListOverview, inspect_member_list
 from quorate_office.roll.plan import DEFAULT_GROUP
 from quorate_web.desk.state import DeskSite
 from quorate_web.server.form import Form, FormFields
@@ -47,6 +48,17 @@ class Inspection(NamedTuple):
 
     overview: ListOverview
     last_import: Remembered
+
+    def unseen_columns(self, form: Form) -> list[Column]:
+        """Return the columns with values that are new to the officer, and that no field reads."""
+        read = set[str]()
+        for name in _COLUMN_FIELDS.values():
+            read.update((form.value(name), form.value(f"{name}-2")))
+        return [
+            column
+            for column in self.overview.columns
+            if column.title not in read and self.last_import.unseen(column)
+        ]
 
 
 @dataclass(slots=True)
@@ -77,14 +89,23 @@ class UploadedList:
         """Inspect the file, once only: the positions in `keep` refer to the result."""
         if self._inspection is None:
             return_freed_memory()
-            overview = inspect_member_list(
-                self.content,
-                self.path,
-                encoding=self.form.value("encoding") or None,
-                sheet=self.form.value("sheet"),
-            )
+            has_headings = _YES_OR_NO.get(self.form.value("headings"))
+            overview = self._overview(has_headings=has_headings)
+            if has_headings is None and overview.first_line is FirstLine.MAYBE_MEMBER:
+                with_headings = self._overview(has_headings=True)
+                if is_familiar(desk.codes(), with_headings):
+                    overview = with_headings
             self._inspection = Inspection(overview, recall(desk.codes(), overview))
         return self._inspection
+
+    def _overview(self, *, has_headings: bool | None) -> ListOverview:
+        return inspect_member_list(
+            self.content,
+            self.path,
+            encoding=self.form.value("encoding") or None,
+            sheet=self.form.value("sheet"),
+            has_headings=has_headings,
+        )
 
     def proposed_fields(self, desk: DeskSite, groups: Sequence[str]) -> dict[str, list[str]]:
         """Return the form to show: the officer's choices, and the desk's proposal for the rest."""
@@ -107,8 +128,10 @@ class UploadedList:
         headings = _parse_headings(form)
         filters = [Filter.parse(text) for text in form.value("where").split(";") if text.strip()]
         suggested = list[str]()
+        has_headings = None
         if self.has_chosen_columns:
             inspection = self.inspect(desk)
+            has_headings = inspection.overview.has_headings
             filters += _parse_filters(form, inspection)
             for member_field, titles in inspection.overview.fields.items():
                 if titles == [headings.get(member_field)]:
@@ -125,6 +148,7 @@ class UploadedList:
             decimal_mark=_DECIMAL_MARKS.get(form.value("mark"), ""),
             share_meaning=_SHARE_MEANINGS.get(form.value("meaning")),
             sums_weights=_YES_OR_NO.get(form.value("sum")),
+            has_headings=has_headings,
         )
         return MemberList(self.content, self.path, options)
 
@@ -187,9 +211,10 @@ def _proposed_columns(desk: DeskSite, inspection: Inspection) -> dict[str, list[
 
 
 def _proposed_boxes(inspection: Inspection) -> list[str]:
-    """Return the boxes to tick: as in the last import, and without former members."""
+    """Return the boxes to tick: as in the last import, and without new kinds of former members."""
     overview, last_import = inspection
-    unticked = overview.left_out([*last_import.filters, *overview.without_former()])
+    former = overview.without_former(last_import.unseen)
+    unticked = overview.left_out([*last_import.filters, *former])
     return [*value_boxes(overview, without=set(unticked.values())), *further_filters(inspection)]
 
 

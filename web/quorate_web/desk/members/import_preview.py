@@ -6,7 +6,7 @@ Each function shows its page, or passes on to the page that the list needs first
 import asyncio
 import secrets
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime
 
 from starlette.responses import Response
@@ -14,6 +14,7 @@ from starlette.responses import Response
 from quorate_client import Client, LocalError
 from quorate_common.memory import return_freed_memory
 from quorate_common.messages import Message
+from quorate_counting.formats.readings import Reading
 from quorate_office.roll import importing
 from quorate_office.roll.accounts import has_accounts
 from quorate_office.roll.columns import HeaderError
@@ -21,8 +22,10 @@ from quorate_office.roll.csv_import import SUMMABLE
 from quorate_office.roll.csv_table import EncodingError
 from quorate_office.roll.eligibility import Filter
 from quorate_office.roll.findings import Finding, summarize
-from quorate_office.roll.import_settings import is_familiar
+from quorate_office.roll.first_line import FirstLine
+from quorate_office.roll.import_settings import Remembered, is_familiar
 from quorate_office.roll.inspection import Column, ListOverview, possible_readings
+from quorate_office.roll.list_readings import worth_showing
 from quorate_office.roll.matching import Doubt
 from quorate_office.roll.shares.reading import UNCLEAR
 from quorate_web.desk.fields import FieldError
@@ -77,8 +80,11 @@ class ColumnsPage(Page):
 
     file_name: str
     overview: ListOverview
-    missing_columns: Sequence[str]
-    """The headings that the last import used, and that this file lacks."""
+    last_import: Remembered
+    unseen_columns: Sequence[Column]
+    """The columns with values about which the officer has yet to decide."""
+    doubts_headings: bool
+    """Whether the first line is a member, or may be one."""
     last_filters: Mapping[str, Filter]
     """The last import's filters that need a box of their own, by the value of that box."""
     groups: Sequence[str]
@@ -129,6 +135,7 @@ class PlanPage(Page):
     report: FindingsReport
     columns: Sequence[Column]
     """The file's columns, if the officer could choose among them."""
+    readings: Sequence[Reading]
     asks_removal: bool
     """Whether the officer must say what becomes of the members who are not in the list."""
     frozen_until: datetime | None
@@ -163,7 +170,9 @@ async def ask_for_columns(
     page = ColumnsPage(
         file_name=file.name,
         overview=overview,
-        missing_columns=inspection.last_import.missing,
+        last_import=inspection.last_import,
+        unseen_columns=inspection.unseen_columns(Form(fields)),
+        doubts_headings=overview.first_line is not FirstLine.HEADINGS or not overview.has_headings,
         last_filters=further_filters(inspection),
         groups=counts.real_groups,
         has_accounts=await asyncio.to_thread(lambda: has_accounts(ctx.desk.codes())),
@@ -189,6 +198,10 @@ async def _is_clear(desk: DeskSite, inspection: Inspection, proposal: Form) -> b
     has_group = proposal.is_set("group") or proposal.is_set("column-group")
     if not has_group or not proposal.is_set("column-name") or last_import.missing:
         return False
+    # Without headings, nothing shows that the columns are still in last year's order.
+    may_lack_headings = overview.first_line in {FirstLine.MEMBER, FirstLine.MAYBE_MEMBER}
+    if may_lack_headings or not overview.has_headings or inspection.unseen_columns(proposal):
+        return False
     was_imported = await asyncio.to_thread(lambda: is_familiar(desk.codes(), overview))
     return overview.is_plain or (was_imported and len(overview.sheets) <= 1)
 
@@ -198,7 +211,12 @@ async def compare_with_roll(desk: DeskSite, file: UploadedList) -> importing.Pre
     choices = parse_choices(file.form)
 
     def compare(client: Client) -> importing.Preview:
-        return importing.preview_import(client, desk.codes(), file.as_member_list(desk), choices)
+        preview = importing.preview_import(client, desk.codes(), file.as_member_list(desk), choices)
+        if not file.has_chosen_columns:
+            return preview
+        overview, last_import = file.inspect(desk)
+        settings = preview.settings._replace(seen=last_import.seen_with(overview))
+        return replace(preview, settings=settings)
 
     return_freed_memory()
     return await desk.run(compare)
@@ -231,16 +249,25 @@ async def _show_plan(ctx: DeskContext, file: UploadedList, preview: importing.Pr
     if (preview.has_work or asks_removal) and not running_job(ctx):
         key = secrets.token_hex(16)
         officer_import(ctx).previews[key] = preview
+    if not preview.has_work and not preview.refusal:
+        await asyncio.to_thread(_remember_decision, ctx.desk, file, preview)
     page = PlanPage(
         file_name=file.name,
         preview=preview,
         report=_report_findings(preview, has_chosen_columns=file.has_chosen_columns),
         columns=file.inspect(ctx.desk).overview.columns if file.has_chosen_columns else (),
+        readings=worth_showing(preview.readings),
         asks_removal=asks_removal,
         frozen_until=freeze_end,
         key=key,
     )
     return ctx.render_page(page, 422 if preview.plan.wrong else 200)
+
+
+def _remember_decision(desk: DeskSite, file: UploadedList, preview: importing.Preview) -> None:
+    """Keep a decision about new values that changes no member. No import follows to do that."""
+    if file.has_chosen_columns and file.inspect(desk).unseen_columns(file.form):
+        preview.settings.save(desk.codes())
 
 
 def _report_findings(preview: importing.Preview, *, has_chosen_columns: bool) -> FindingsReport:

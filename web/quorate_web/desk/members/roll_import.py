@@ -108,17 +108,18 @@ async def columns(ctx: DeskContext) -> Response:
 
 
 async def _open_upload(ctx: DeskContext, *, may_skip: bool) -> Response:
-    """Go on with the uploaded list. The query can choose another sheet or encoding."""
+    """Go on with the uploaded list. The query can choose a sheet, encoding or first line."""
     state = officer_import(ctx)
     file = state.file
     if file is None:
         # Only the desk's own links after an upload have a query.
         return ask_for_file(ctx, _LOST_FILE) if ctx.request.url.query else redirect("/roll/import")
-    for name in ("encoding", "sheet"):
+    for name in ("encoding", "sheet", "headings"):
         chosen = ctx.query(name)
         if chosen and chosen != file.form.value(name):
-            # The columns will differ, so of the earlier choices only the encoding stays.
-            fields = {"encoding": file.form.values("encoding"), name: [chosen]}
+            # The columns will differ, so of the earlier choices only these two stay.
+            fields = {kept: file.form.values(kept) for kept in ("encoding", "sheet")}
+            fields[name] = [chosen]
             file = UploadedList(file.name, file.content, fields)
             state.file = file
     return await ask_for_columns(ctx, file, may_skip=may_skip)
