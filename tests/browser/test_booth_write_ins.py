@@ -66,7 +66,8 @@ SHOW_FORM = """async (question) => {
   const { readVote } = await import("/form/answers.js");
   await loadCatalogues();
   const form = document.createElement("form");
-  form.append(questionFieldset(question, 0, 1, { order: [...question.choices.keys()], withdrawn: [] }));
+  const order = [...question.choices.keys()];
+  form.append(questionFieldset(question, 0, 1, { order, withdrawn: [] }));
   document.body.replaceChildren(form);
   globalThis.read = () => {
     const { vote, errors } = readVote([question], new FormData(form), [[]]);

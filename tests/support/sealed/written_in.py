@@ -71,7 +71,7 @@ NEWER_REVIEW = {
     "auditors": {"Uma": "Uma", "Vi": "Vi", "Wu": "Wu"},
     "clerk": {},
 }
-"""Bob and Dan exceed the limit for one person. The lot decides twice, and no clerk is left."""
+"""Bob and Dan exceed the limit for one person. The lot picks the auditors, and no clerk is left."""
 REVIEWED_US = ENDS + HOUR // 2
 
 

@@ -8,14 +8,19 @@ from starlette.testclient import TestClient
 from quorate_counting.questions import Question
 from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
-from quorate_web.desk.elections.election_form import read_form, read_questions, with_questions
+from quorate_web.desk.elections.election_form import (
+    fields_of,
+    read_form,
+    read_questions,
+    with_proposed_complaints,
+    with_questions,
+)
 from quorate_web.desk.elections.question_form import question_fields
 from quorate_web.desk.fields import FormError
 from support.fakes.fake_admin_cluster import OfficeStandIn
 from support.pages.election_form import shown
 
-HERE = "http://127.0.0.1"from quorate_web.desk.elections.election_form import fields_of, with_proposed_complaints
-
+HERE = "http://127.0.0.1"
 BOARD = {"text": "Who?", "choices": "Ann\nBen\nCyn\nDee\nEli", "seats": "3"}
 EVERY_FIELD = {"votes": "6", "max_per_candidate": "2", "limits_yes": "yes", "max_yes": "4"}
 CUMULATIVE = {"method": "cumulative"}
@@ -157,8 +162,8 @@ def held_election(question, **typed):
 def test_key_holder_gets_24_hours_for_complaints_if_there_are_write_ins(write_ins, typed, seconds):
     written = held_election(BOARD | {"write_ins": write_ins}, held_complaints=typed)
     assert written.sealed.complaints == seconds
-    shown = fields_of(written.name, written.definition, "UTC", written.sealed)
-    assert shown.get("held_complaints", [""]) == [typed]
+    refilled = fields_of(written.name, written.definition, "UTC", written.sealed)
+    assert refilled.get("held_complaints", [""]) == [typed]
 
 
 def test_copy_of_an_election_without_time_for_complaints_is_proposed_some():
@@ -174,6 +179,6 @@ def test_mistyped_time_for_complaints_is_refused_at_its_field():
 
 def test_cumulative_question_with_write_ins_and_no_candidate_survives_the_form():
     written = held_election(BOARD | CUMULATIVE | {"write_ins": "yes", "choices": ""})
-    shown = fields_of(written.name, written.definition, "UTC", written.sealed)
+    refilled = fields_of(written.name, written.definition, "UTC", written.sealed)
     assert written.definition.questions[0].choices == ()
-    assert read_form(shown)[0].definition.questions == written.definition.questions
+    assert read_form(refilled)[0].definition.questions == written.definition.questions

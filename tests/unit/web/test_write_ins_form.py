@@ -73,3 +73,30 @@ def test_typed_names_are_shown_again_as_text_with_the_notice():
     assert page.count('name="q0.w"') == 2
     assert 'value="&#34;&gt;&lt;b&gt;"' in page
     assert "record shows what you write, together with your other answers." in page
+
+
+SPREAD = ask(method="cumulative", seats=3, max_per_candidate=2)
+HALF_FILLED = "A written name needs both the name and its votes. Fill in both, or neither."
+
+
+def test_written_name_gets_cumulative_votes_which_the_review_shows():
+    filled = carried({"q0.1": ["1"], "q0.w": ["", " Zoe", ""], "q0.wv": ["0", "2", ""]})
+    (answer,), errors = read_ballot([SPREAD], filled)
+    assert (answer, errors) == ((0, 1, ("Zoe", 2)), [])
+    summary = summarize_answer(SPREAD, answer)
+    assert (summary.written, summary.unused_votes) == ((("Zoe", None, 2),), 0)
+
+
+@pytest.mark.parametrize(
+    ("names", "votes", "message"),
+    [
+        (["Zoe"], [""], HALF_FILLED),
+        ([" "], ["1"], HALF_FILLED),
+        (["Zoe", "Zoe"], ["2", "1"], "Give each candidate at most 2."),
+        (["Zoe", "Yan"], ["2", "2"], "You gave 4 votes. Give at most 3."),
+        (["é" * 51], ["1"], "A name is too long. Shorten it."),
+    ],
+)
+def test_wrong_votes_for_written_names_are_refused(names, votes, message):
+    _, [error] = read_ballot([SPREAD], {"q0.w": names, "q0.wv": votes})
+    assert ENGLISH.render(error.message) == message

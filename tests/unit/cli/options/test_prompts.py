@@ -393,3 +393,21 @@ def test_write_in_option_joins_a_choice_where_the_ballot_allows_it() -> None:
         source.vote([board_question("plurality")], title="")
     with pytest.raises(LocalError, match="nothing was sent"):
         source.vote([board_question("plurality", write_ins=True, seats=1)], title="")
+
+
+def test_votes_that_are_left_can_go_to_a_written_name(monkeypatch: pytest.MonkeyPatch) -> None:
+    type_in(monkeypatch, "0", "1", "0", "Zoe", "3", "2", "yes")  # 3 is one too many
+    question = board_question("cumulative", write_ins=True, seats=3)
+    assert ballot_prompts.fill_in([question], title="") == ((0, 1, 0, ("Zoe", 2)),)
+
+
+def test_question_without_a_candidate_asks_only_for_names(monkeypatch: pytest.MonkeyPatch) -> None:
+    type_in(monkeypatch, "Zoe", "Al", "-", "yes")
+    question = board_question("plurality", write_ins=True, seats=3, choices=[])
+    assert ballot_prompts.fill_in([question], title="") == (("Al", "Zoe"),)
+
+
+def test_each_write_in_option_gives_one_cumulative_vote() -> None:
+    source = BallotSource("Ben", write_ins=["Zoe", "Zoe"])
+    question = board_question("cumulative", write_ins=True, seats=3)
+    assert source.vote([question], title="") == ((0, 1, 0, ("Zoe", 2)),)
