@@ -35,12 +35,12 @@ class AsyncClient(
     # Voters
     VotingApi,
     WithheldApi,
+    DecisionsApi,  # for officers, but it must come before ElectionsApi
     ElectionsApi,
     SealedVotingApi,
     MeetingsApi,
     # Officers
     SealedAdminApi,
-    DecisionsApi,
     PaperApi,
     ElectorateApi,
     DeletionApi,

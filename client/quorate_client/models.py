@@ -444,6 +444,9 @@ class Results:
             never changes, so it still says `tied`.
         write_ins: by question id, the result after the review of write-ins, as canonical JSON. It
             replaces the one in `result`. `counts` follows it, and ends with the new names.
+        unlike_votes: by question id and name, the votes that the review counted for that name
+            although their spellings do not clearly resemble it.
+        unlike_at_most: those are upper bounds, since the ballots are deleted.
     """
 
     outcome: GetResultsOutcome
@@ -453,6 +456,10 @@ class Results:
     waits_for: str = ""
     casting_votes: Mapping[str, bool] = field(default_factory=dict[str, bool])
     write_ins: Mapping[str, bytes] = field(default_factory=dict[str, bytes])
+    unlike_votes: Mapping[str, Mapping[str, int]] = field(
+        default_factory=dict[str, Mapping[str, int]]
+    )
+    unlike_at_most: bool = False
 
 
 @dataclass(frozen=True, slots=True)

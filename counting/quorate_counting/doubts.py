@@ -21,6 +21,8 @@ paper ballots, and is undecided beside 15. `margins.py` does the arithmetic.
 7. The signed result never changes. `assess` derives the one that people are shown.
 8. Until their review, written names count for nobody. Like uncounted ballots, they leave a question
    undecided if they could change its outcome. They already count towards a quorum.
+9. Votes that the review has voided never take a decision away. The result only says whether they
+   are enough to change it.
 
 "Votes" are what ballots count for in a question: their weight, or their number. "Heads" are always
 their number. A weighted motion may need a second majority, with one vote for each voter. Only then
@@ -37,7 +39,7 @@ from quorate_counting.decision import without_winners
 from quorate_counting.margins import Further
 from quorate_counting.questions import Question
 from quorate_counting.registry import PLURALITY
-from quorate_counting.result import AbsentPapers, Result
+from quorate_counting.result import AbsentPapers, Result, WriteIns
 from quorate_counting.rules import Headcount
 
 _NOBODY = Headcount()
@@ -101,7 +103,8 @@ def assess(question: Question, result: Result, doubts: Doubts, *, weighted: bool
         result, withheld_votes, withheld_heads, at_most=doubts.withheld_at_most
     )
     is_undecided = _could_withheld_change(question, result, withheld_votes, withheld_heads)
-    is_undecided = is_undecided or _could_write_ins_change(question, result)
+    could_write_ins_change = _could_write_ins_change(question, result)
+    is_undecided = is_undecided or could_write_ins_change
 
     if doubts.papers.voters:
         absent_votes = _votes_of(doubts.papers, weighted=weighted)
@@ -136,7 +139,13 @@ def assess(question: Question, result: Result, doubts: Doubts, *, weighted: bool
     if is_undecided:
         shown_result = replace(without_winners(shown_result), decision="undecided", dropped=())
     if is_undecided and result.write_ins and result.unreviewed:
-        shown_result = replace(shown_result, write_ins=replace(result.write_ins, could_change=True))
+        write_ins = replace(
+            result.write_ins, could_change=True, could_change_alone=could_write_ins_change
+        )
+        shown_result = replace(shown_result, write_ins=write_ins)
+    elif result.write_ins and _could_voided_change(question, result, result.write_ins):
+        write_ins = replace(result.write_ins, void_could_change=True)
+        shown_result = replace(shown_result, write_ins=write_ins)
     disputes = _assess_disputes(question, shown_result, doubts, weighted=weighted)
     return Assessment(shown_result, disputes)
 
@@ -178,6 +187,17 @@ def _could_write_ins_change(question: Question, result: Result) -> bool:
         return False
     further_votes = Further(written=margins.most_written(question, result))
     return margins.could_add_up(question, result, further_votes, Further()) is not False
+
+
+def _could_voided_change(question: Question, result: Result, write_ins: WriteIns) -> bool:
+    """Return whether the votes that a review has voided could change the outcome (rule 9)."""
+    if not write_ins.void or result.decision in {"no-quorum", "undecided"}:
+        return False
+    if question.counting_method.cumulative:
+        votes = Further(written=min(write_ins.void, write_ins.answers * question.best))
+    else:  # a void answer is in no base, unlike one that waits for the review
+        votes = Further(void=min(write_ins.void, write_ins.answers))
+    return margins.could_add_up(question, result, votes, Further()) is not False
 
 
 def _meets_quorum(question: Question, result: Result, added_ballots: Headcount) -> bool:

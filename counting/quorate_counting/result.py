@@ -5,8 +5,8 @@ same on every machine and omits what is empty or follows from the rest. Choices 
 ballot order.
 """
 
-from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from hashlib import sha256
 from itertools import accumulate
 from typing import Any, Literal, NamedTuple, cast, get_args
@@ -128,9 +128,15 @@ class WriteIns:
         votes: the same, with each answer counted once for each vote that it gives to one.
         names: after a review, the new names. They are the choices after the listed ones.
         moved: after a review, the votes that each choice has gained.
-        could_change: the question is undecided, and waits for the review. Only `doubts.py` sets
-            this, and the canonical form lacks it.
+        could_change: the question is undecided, and waits for the review.
         has_review: there is a review. `moved` shows that too, unless there is no choice at all.
+        could_change_alone: it would be undecided even without withheld or uncounted ballots.
+        void_could_change: the votes that a review has voided are enough to change the outcome.
+        unlike: after a review, each choice's votes of spellings that do not clearly resemble its
+            name; empty if there are none.
+        unlike_at_most: those are upper bounds, since the ballots are deleted.
+
+    The canonical form ends with `moved`. The other attributes are derived for showing a result.
     """
 
     answers: int
@@ -139,6 +145,10 @@ class WriteIns:
     moved: tuple[int, ...] = ()
     could_change: bool = False
     has_review: bool = field(default=False, compare=False)
+    could_change_alone: bool = False
+    void_could_change: bool = False
+    unlike: tuple[int, ...] = ()
+    unlike_at_most: bool = False
 
     @property
     def is_reviewed(self) -> bool:
@@ -386,6 +396,16 @@ class Result:
             if votes_so_far * 2 >= self.valid:
                 return grade
         return 0
+
+    def with_unlike(
+        self, question: Question, votes_by_name: Mapping[str, int], *, at_most: bool = False
+    ) -> "Result":
+        """Return a reviewed result with `WriteIns.unlike`. `question` has the new names."""
+        if self.write_ins is None or not votes_by_name:
+            return self
+        unlike = tuple(votes_by_name.get(name, 0) for name in question.choices)
+        write_ins = replace(self.write_ins, unlike=unlike, unlike_at_most=at_most)
+        return replace(self, write_ins=write_ins)
 
     def canonical(self, question: Question) -> bytes:
         """Return the canonical form as bytes."""

@@ -8,8 +8,9 @@ number of write-in votes, and `doubts.py` leaves it undecided if they could matt
    at most the limit for one candidate.
 2. An answer that is left without any choice is void.
 3. A candidate who has withdrawn cannot return as a write-in.
-4. The officer has no say in a tie. The lot is drawn from the answers as they were cast, and a new
-   name takes the place of its first spelling, in the lot and in ballot order.
+4. The lot is drawn from the answers as they were cast, and a new name takes the place of its first
+   accepted spelling, in the lot and in ballot order. So the officer's wording of a name cannot
+   steer a tie. Voiding that spelling can, even where it moves no vote, and results say so.
 5. Names are compared by ASCII alone, so that all nodes and audits agree. The office knows more.
 
 The booth has the same rules in `booth/counting/`.

@@ -35,6 +35,7 @@ from quorate_office.elections.spellings import (
 from quorate_office.meetings.write_ins import confirm_reviewed
 from quorate_office.results import fetch_publication
 from quorate_proto.signing.encoding import to_json
+from quorate_record.resemblance import count_unlike
 from quorate_record.write_in_review import MAX_REVIEW_BYTES, Accepted
 
 MAX_MESSAGES = 20
@@ -167,11 +168,16 @@ def preview(client: Client, review: Review, decisions: DecisionsById) -> Preview
     """Return what signing would do. Raises DecisionError, LocalError and InvalidRequest."""
     require_open(review)
     checked = _check_decisions(review, decisions)
-    recounts = client.preview_write_ins(review.name, _accepted_in(checked))
-    results = replace(review.results, write_ins=recounts)
+    accepted = _accepted_in(checked)
+    recounts = client.preview_write_ins(review.name, accepted)
+    unlike_votes = dict[str, Mapping[str, int]]()
     warnings = list[Message]()
     for written in review.questions:
-        warnings += find_doubts(written, checked[written.question.id])
+        question = written.question
+        votes = {spelling.text: spelling.votes for spelling in written.spellings}
+        unlike_votes[question.id] = count_unlike(question.choices, accepted[question.id], votes)
+        warnings += find_doubts(written, checked[question.id])
+    results = replace(review.results, write_ins=recounts, unlike_votes=unlike_votes)
     if len(warnings) > MAX_MESSAGES:
         more = len(warnings) - MAX_MESSAGES
         text = f"further spellings to check: {more}"

@@ -11,12 +11,13 @@ election can give its parties any names.
 
 Nodes keep adding signatures to a file after a majority has signed, and rows to the audit log until
 the final attestation. So the comparison ignores the lists of signers, the rows after the last
-signed head, and the files that are specific to a copy.
+signed head, and the files that are specific to a copy. But a review of write-ins and a casting vote
+decide a result before any node signs them, so those rows must agree too.
 """
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
-from itertools import pairwise
+from itertools import combinations, pairwise
 from typing import cast
 
 from quorate_proto.signing.encoding import from_json
@@ -177,6 +178,48 @@ def _compare_records(
             continue
         for file in differing_files(record, other):
             report.add_finding(f"{other_name}: {file}", f"differs from that in {name}")
+    # Every pair, since an earlier copy without a decision agrees with both versions of it.
+    for (name, record), (other_name, other) in combinations(records.items(), 2):
+        if record.definition == other.definition:
+            _compare_decisions(name, record, other_name, other, report)
+
+
+def _compare_decisions(
+    name: str, record: Record, other_name: str, other: Record, report: Report
+) -> None:
+    """Report the officers' decisions on a result that differ between two copies."""
+    decisions = _list_decisions(record)
+    other_decisions = _list_decisions(other)
+    for what in decisions | other_decisions:
+        if decisions.get(what) == other_decisions.get(what):
+            continue
+        # A copy that lacks a decision may be from before it, unless that copy is confirmed.
+        is_pending = what not in decisions and not _is_confirmed(record)
+        is_pending_in_other = what not in other_decisions and not _is_confirmed(other)
+        if is_pending:
+            report.add_note(f"{other_name} has a {what}, which {name} does not have yet.")
+        elif not is_pending_in_other:
+            where = f"{other_name}: {archive.ACTIONS}"
+            report.add_finding(where, f"the {what} differs from that in {name}")
+
+
+def _list_decisions(record: Record) -> dict[str, Mapping[str, object]]:
+    """Return the fields of the review of write-ins and of each casting vote, by description."""
+    decisions = dict[str, Mapping[str, object]]()
+    for row in record.actions:
+        if not row.is_about(record.definition.e):
+            continue
+        if row.what == "write-ins":
+            decisions.setdefault("review of write-ins", row.payload)
+        elif row.what == "casting-vote":
+            what = f"casting vote on the question {row.payload.get('question')!r}"
+            decisions.setdefault(what, row.payload)
+    return decisions
+
+
+def _is_confirmed(record: Record) -> bool:
+    election_hash = record.definition.e
+    return any(row.what == "confirm" and row.is_about(election_hash) for row in record.actions)
 
 
 def _check_evidence(request: AuditRequest, record: Record, report: Report) -> None:

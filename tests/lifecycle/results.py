@@ -27,8 +27,8 @@ _OUTCOME = re.compile(
 """A sentence or headline that announces an outcome. Exactly one group matches."""
 _REMARK = re.compile(r"\((?:[^()]|\([^()]*\))*\)")
 """A remark in parentheses, which may have another inside."""
-_MOVED = re.compile(r"counted after the review: [^.]*\.")
-"""The sentence with the write-in votes that each name has got, which are not their totals."""
+_MOVED = re.compile(r"(?:counted after the review|what the voters wrote): [^.]*\.")
+"""The sentences with the write-in votes that each name has got, which are not their totals."""
 _PAPERS = re.compile(r"(\d+) ballots? (?:was|were) on paper|Papers entered: (\d+)")
 _WORD = re.compile(r"\w+")
 _HIDDEN = re.compile(r"<(head|style|script)\b.*?</\1>|<[^>]+>|[\u2068\u2069]", re.DOTALL)

@@ -71,7 +71,7 @@ def verify(
 
     Looks for your ballot in the public list, in each trustee's list and in the count. Run it after
     the election ends, and again after the count. No node learns which ballot you check. The last
-    lines of the output show your vote.
+    lines of the output show your vote. If you wrote in a name, the first says whom it counts for.
 
     Exits with 0 if nothing is missing so far, otherwise with 1. Exits with 8 if the ballots were
     deleted: you then need a saved RECORD.

@@ -6,6 +6,8 @@ from typing import Any, cast
 from quorate_client import validation
 from quorate_client.api.admin import AdminApi
 from quorate_client.api.base import Listing
+from quorate_client.api.elections import ElectionsApi
+from quorate_client.errors import InvalidRequest
 from quorate_client.models import ActionResult
 from quorate_client.validation import MAX_PAGE_SIZE
 from quorate_common.data_format import DataFormat
@@ -14,7 +16,7 @@ from quorate_proto.v1.office_pb2 import CountWriteInsRequest, ListWriteInsReques
 from quorate_proto.v1.office_pb2_grpc import OfficeServiceStub
 
 
-class DecisionsApi(AdminApi):
+class DecisionsApi(ElectionsApi, AdminApi):
     """Actions that bear on a result. They work for plain and for sealed elections."""
 
     async def withdraw_candidate(
@@ -68,7 +70,9 @@ class DecisionsApi(AdminApi):
     ) -> dict[str, bytes]:
         """Return what `Results.write_ins` would be after `review_write_ins` (registrar).
 
-        Raises InvalidRequest if `accepted` breaks a rule, and otherwise as `list_write_ins`.
+        Raises InvalidRequest if `accepted` breaks a rule, and otherwise as `list_write_ins`. Names
+        that differ only in case, accents, punctuation or word order are one person's. That person
+        cannot be two candidates, return after withdrawing, or lose their own name to another.
         """
         review = await self._count_write_ins(election, accepted)
         return {entry["question"]: to_json(entry["result"]) for entry in review["questions"]}
@@ -104,4 +108,18 @@ class DecisionsApi(AdminApi):
         response = await self._query(
             lambda channel: OfficeServiceStub(channel).CountWriteIns, request, as_officer=True
         )
-        return cast("dict[str, Any]", from_json(response.review))
+        review = cast("dict[str, Any]", from_json(response.review))
+        await self._check_review(election, review["questions"])
+        return review
+
+    async def _check_review(self, election: str, entries: Sequence[Mapping[str, Any]]) -> None:
+        """Raise InvalidRequest if a counted review breaks a rule that the nodes cannot check."""
+        from quorate_client.write_in_rules import find_problems  # noqa: PLC0415 - few need it
+
+        details = await self.get_election_details(election, as_officer=True)
+        choices_by_id = {question.id: question.choices for question in details.definition.questions}
+        for entry in entries:
+            choices = choices_by_id[entry["question"]]
+            withdrawn = [choices[choice] for choice in entry["result"].get("withdrawn", ())]
+            for spelling, message in find_problems(choices, withdrawn, dict(entry["accepted"])):
+                raise InvalidRequest(f"accepted: {entry['question']}, {spelling!r}: {message}")

@@ -79,6 +79,9 @@ class ElectionsApi(ClientBase):
             name,
             is_missing=lambda response: response.outcome == GetResultsOutcome.ELECTION_NOT_FOUND,
         )
+        unlike_votes = dict[str, dict[str, int]]()
+        for entry in response.unlike_votes:
+            unlike_votes.setdefault(entry.question_id, {})[entry.name] = entry.votes
         return Results(
             outcome=GetResultsOutcome(response.outcome),
             counts=response.counts,
@@ -87,6 +90,8 @@ class ElectionsApi(ClientBase):
             waits_for=response.waits_for,
             casting_votes=dict(response.casting_votes),
             write_ins=dict(response.write_ins),
+            unlike_votes=unlike_votes,
+            unlike_at_most=response.unlike_at_most,
         )
 
     def list_elections(self, *, page_size: int = 100) -> Listing[Election]:

@@ -124,6 +124,10 @@ def _write_ins_json(publication: Publication) -> dict[str, object]:
             gains = zip(question.choices, write_ins.moved, strict=True)
             entry["moved"] = [{"choice": name, "count": votes} for name, votes in gains if votes]
             entry["void"] = write_ins.void
+            entry["void_could_change"] = write_ins.void_could_change
+            unlike = zip(question.choices, write_ins.unlike, strict=False)
+            entry["unlike"] = [{"choice": name, "count": votes} for name, votes in unlike if votes]
+            entry["unlike_at_most"] = write_ins.unlike_at_most
         if question.id in recounts:
             entry["result"] = json.loads(recounts[question.id])
         entries[question.id] = entry

@@ -56,7 +56,7 @@ def headline(words: CountWording) -> Headline:
 def _explain_undecided(words: CountWording) -> str:
     papers = words.result.papers
     write_ins = words.result.write_ins
-    if write_ins and write_ins.could_change:
+    if write_ins and write_ins.could_change_alone:
         return words.gettext("Write-in votes could change the outcome.")
     if papers and papers.could_change:
         return words.gettext("Uncounted paper ballots could change the outcome.")

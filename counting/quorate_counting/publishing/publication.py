@@ -180,6 +180,16 @@ class Publication:
                 results[index] = Result.from_json(question, json.loads(write_ins[question.id]))
         return replace(self, results=tuple(results), recounts=tuple(sorted(write_ins.items())))
 
+    def with_unlike(
+        self, votes_by_id: Mapping[str, Mapping[str, int]], *, at_most: bool = False
+    ) -> "Publication":
+        """Return the publication with each question's `WriteIns.unlike`, given by name."""
+        results = (
+            result.with_unlike(question, votes_by_id.get(question.id, {}), at_most=at_most)
+            for question, result in self.counted
+        )
+        return replace(self, results=tuple(results))
+
     def doubting(self, doubts: Doubts) -> "Publication":
         """Return the publication as it is shown beside the ballots that its count lacks.
 

@@ -309,7 +309,7 @@ class CountWording:
         question = self.question
         result = self.result
         gettext = self.gettext
-        if result.write_ins and result.write_ins.could_change:
+        if result.write_ins and result.write_ins.could_change_alone:
             return gettext("no decision: write-in votes could change the outcome"), ()
         if result.decision == "undecided" and result.papers and result.papers.could_change:
             return gettext("no decision: uncounted paper ballots could change the outcome"), ()

@@ -20,7 +20,7 @@ from quorate_counting.decision import missed_majorities
 from quorate_counting.publishing.figures import describe_each_measure
 from quorate_counting.publishing.rule_wording import describe_majority_share, share
 from quorate_counting.publishing.sentences import CountWording, Translate, capitalized, counts_label
-from quorate_counting.publishing.write_in_wording import describe_write_ins
+from quorate_counting.publishing.write_in_wording import describe_write_ins, warn_of_review
 from quorate_counting.questions import NO, YES, Question
 from quorate_counting.result import Attendance, Result
 from quorate_counting.rules import Majority, Quorum
@@ -148,6 +148,7 @@ def warnings(words: CountWording) -> list[str]:
         sentences += _describe_doubts(words)
     elif papers_may_matter:
         sentences += _describe_absent_ballots(words)
+    sentences += warn_of_review(words)
     reasons = verdict(words).reasons
     return [sentence for sentence in sentences if sentence in reasons]
 

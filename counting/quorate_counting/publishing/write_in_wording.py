@@ -1,9 +1,9 @@
 """The sentences on write-in votes. A result has no spellings, so neither have these."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from quorate_counting.publishing.sentences import CountWording
-from quorate_counting.result import sort_by_votes
+from quorate_counting.result import WriteIns, sort_by_votes
 
 
 def describe_write_ins(words: CountWording) -> Iterator[str]:
@@ -21,12 +21,46 @@ def describe_write_ins(words: CountWording) -> Iterator[str]:
             yield gettext("These votes could not have changed the outcome.")
         return
 
-    gainers = [choice for choice, votes in enumerate(write_ins.moved) if votes]
-    gains = [
-        f"{words.names[choice]} {words.figure(write_ins.moved[choice])}"
-        for choice in sort_by_votes(write_ins.moved, gainers)
-    ]
-    if gains:
-        yield gettext("Write-in votes counted after the review: {}.").format(", ".join(gains))
-    if write_ins.void:
-        yield gettext("Void write-in votes: {}.").format(words.figure(write_ins.void))
+    if gains := _list_votes(words, write_ins.moved):
+        yield gettext("Write-in votes counted after the review: {}.").format(gains)
+    if write_ins.void and not write_ins.void_could_change:
+        yield _describe_void(words, write_ins)
+    yield from warn_of_review(words)
+
+
+def warn_of_review(words: CountWording) -> Iterator[str]:
+    """Yield the ways in which the officer's review may have decided the outcome."""
+    write_ins = words.result.write_ins
+    gettext = words.gettext
+    if write_ins is None or not write_ins.is_reviewed:
+        return
+    if unlike := _list_votes(words, write_ins.unlike, at_most=write_ins.unlike_at_most):
+        yield gettext(
+            "The review counted write-in votes for a name that does not clearly resemble what the "
+            "voters wrote: {}."
+        ).format(unlike)
+    if write_ins.void_could_change:
+        yield _describe_void(words, write_ins)
+        yield gettext(
+            "Had the review counted the void write-in votes, the outcome could be different."
+        )
+    if any(tie.by == "lot" for tie in words.result.ties):
+        yield gettext(
+            "The lot was drawn after the review of write-ins. The officer's decisions in a review "
+            "can change whom the lot picks."
+        )
+
+
+def _describe_void(words: CountWording, write_ins: WriteIns) -> str:
+    return words.gettext("Void write-in votes: {}.").format(words.figure(write_ins.void))
+
+
+def _list_votes(words: CountWording, votes: Sequence[int], *, at_most: bool = False) -> str:
+    """Return the choices that have any of these votes, with their figures, the most first."""
+    entries = list[str]()
+    for choice in sort_by_votes(votes, [choice for choice in range(len(votes)) if votes[choice]]):
+        figure = words.figure(votes[choice])
+        if at_most:
+            figure = words.gettext("at most {}").format(figure)
+        entries.append(f"{words.names[choice]} {figure}")
+    return ", ".join(entries)

@@ -23,6 +23,7 @@ from quorate_node.application.clock_leaps import ClockChecks
 from quorate_node.application.erasure import find_erased
 from quorate_node.application.queries import ResultQueries, fit_page
 from quorate_node.application.signed_roll import check_officer_name, enter_signer
+from quorate_node.application.unlike_votes import UnlikeQueries
 from quorate_node.application.validation import ConfusableChecker, NewVoter, find_warnings
 from quorate_node.application.write_ins import WriteInReviews
 from quorate_node.auth.officers import OfficerKey
@@ -103,6 +104,7 @@ class AdminApplication:
     def __init__(self, replica: Replica, clock: NodeClock, results: ResultQueries) -> None:
         self.results = results
         self.write_ins = WriteInReviews(replica, results)
+        self.unlike = UnlikeQueries(replica, self.write_ins)
         self.on_outcome: Callable[[Outcome], None] = lambda _: None
         """Receives the outcome of every write."""
         self._replica = replica

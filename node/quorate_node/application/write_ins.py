@@ -37,7 +37,11 @@ class WriteInReviews:
 
     async def list_spellings(self, name: str, timeout_s: float) -> list[Spelling]:
         """Return every spelling with its votes. Raises Refusal and NotCommitted."""
-        answer = await self._run(await self._find_counted(name, timeout_s), accepted=None)
+        return await self.spellings_of(await self._find_counted(name, timeout_s))
+
+    async def spellings_of(self, view: ElectionView) -> list[Spelling]:
+        """Return the spellings of a counted election. Raises NotCommitted and StoreError."""
+        answer = await self._run(view, accepted=None)
         return [Spelling(*entry) for entry in answer["spellings"]]
 
     async def count(self, name: str, accepted: Accepted, timeout_s: float) -> bytes:

@@ -399,6 +399,11 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
             reply.result = lookup.result
             reply.casting_votes.update(lookup.casting_votes)
             reply.write_ins.update(lookup.write_ins)
+            if lookup.write_ins:
+                unlike = await self._application.unlike.find(lookup.view, call_timeout(context))
+                reply.unlike_at_most = unlike.at_most
+                for question_id, name, votes in unlike.votes:
+                    reply.unlike_votes.add(question_id=question_id, name=name, votes=votes)
             choices = (*lookup.view.choices, *lookup.new_names)
             # `counts` is empty unless the election has a single choosing question.
             for choice, count in zip(choices, lookup.counts, strict=False):

@@ -1,24 +1,22 @@
 """Compares the names that voters wrote in, for the officer who reviews them.
 
-Rule 1. Similar spellings are only suggested. Every spelling needs the officer's own decision.
-Rule 2. Names that differ only in case, accents, punctuation or word order are one person's. So they
-        cannot be two candidates, and cannot bring back one who has withdrawn. Nodes check this too,
-        but only for ASCII.
+Similar spellings are only suggested. Every spelling needs the officer's own decision.
+`quorate_client.write_in_rules` has the decisions that are refused.
 """
 
-import unicodedata
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
+from quorate_client import write_in_rules
+from quorate_client.write_in_rules import Problem
 from quorate_common.messages import Message
 from quorate_counting.naming import find_name
 from quorate_counting.questions import Question
-from quorate_counting.write_ins import MAX_NEW_NAMES
-from quorate_counting.written_names import MAX_WRITTEN_BYTES, check_name, tidy_name
-from quorate_office.roll.similarity import look_alike, spell_out, variant_keys
-from quorate_proto.signing.folding import fold
+from quorate_counting.written_names import tidy_name
+from quorate_office.roll.similarity import look_alike, variant_keys
+from quorate_record.resemblance import Name
 
 MAX_COMPARED = 1000
 """The spellings of one question that get suggestions: those with the most votes."""
@@ -31,7 +29,7 @@ Decisions = Mapping[str, str | None]
 
 
 class Spelling(NamedTuple):
-    """A distinct text that voters wrote, with what it looks like (rule 1)."""
+    """A distinct text that voters wrote, with what it looks like."""
 
     text: str
     votes: int
@@ -40,13 +38,6 @@ class Spelling(NamedTuple):
     like_withdrawn: tuple[str, ...] = ()
     like_spelling: str = ""
     """A similar spelling with at least as many votes, which stands before this one."""
-
-
-class Problem(NamedTuple):
-    """The reason why a spelling cannot count as the officer has decided."""
-
-    spelling: str
-    message: Message
 
 
 @dataclass(frozen=True)
@@ -121,7 +112,7 @@ class _NameIndex:
     def add(self, name: str) -> None:
         position = len(self._names)
         self._names.append(name)
-        for key in _person_keys(name):
+        for key in Name(name).keys:
             self._positions_by_person.setdefault(key, []).append(position)
         if len(name) <= _MAX_CHARS_FOR_TYPOS:
             for key in variant_keys(name, is_query=False):
@@ -130,7 +121,7 @@ class _NameIndex:
     def find(self, text: str) -> list[str]:
         """Return the similar names, in the order in which they were added."""
         similar = set[int]()
-        for key in _person_keys(text):
+        for key in Name(text).keys:
             similar.update(self._positions_by_person.get(key, ()))
         shared_keys = Counter[int]()
         if len(text) <= _MAX_CHARS_FOR_TYPOS:
@@ -142,77 +133,9 @@ class _NameIndex:
         return [self._names[position] for position in sorted(similar)]
 
 
-def _person_keys(name: str) -> set[str]:
-    """Return keys of which two names share one if they are one person's (rule 2)."""
-    words = "".join(map(_space_for_punctuation, name)).split()
-    keys = set[str]()
-    for simplify in (fold, spell_out):  # ü as u, and as ue
-        plain_words = [simplify(word) for word in words]
-        keys.add(" ".join(sorted(plain_words)))
-        keys.add("".join(plain_words))
-    return keys
-
-
-def _space_for_punctuation(character: str) -> str:
-    if character.isascii():
-        return character if character.isalnum() else " "
-    return " " if unicodedata.category(character).startswith("P") else character
-
-
 def find_problems(written: WrittenQuestion, decisions: Decisions) -> Iterator[Problem]:
     """Yield the decisions that break a rule. Their names have passed `name_for`."""
-    choices = written.question.choices
-    name_by_key = dict[str, str]()
-    for choice in choices:
-        name_by_key |= dict.fromkeys(_person_keys(choice), choice)
-
-    new_names = set[str]()
-    for spelling, name in decisions.items():
-        if name is None:
-            continue
-        if withdrawn := _find_withdrawn(written, spelling, name):
-            text = f"{withdrawn} has withdrawn, and cannot return as a write-in; mark it as invalid"
-            yield Problem(spelling, Message(text, code="write-in-withdrawn", name=withdrawn))
-        elif name not in choices and name not in new_names:
-            if message := _check_new_name(name, name_by_key, len(new_names)):
-                yield Problem(spelling, message)
-            else:
-                new_names.add(name)
-                name_by_key |= dict.fromkeys(_person_keys(name), name)
-
-
-def _find_withdrawn(written: WrittenQuestion, spelling: str, name: str) -> str:
-    """Return the withdrawn candidate whom a spelling or its name stands for, or ""."""
-    standing = written.standing
-    keys = set[str]()
-    for text in (spelling, name):
-        if text not in standing:  # Kim Lee may stand although Lee Kim has withdrawn
-            keys |= _person_keys(text)
-    for candidate in written.withdrawn:
-        if keys & _person_keys(candidate):
-            return candidate
-    return ""
-
-
-def _check_new_name(name: str, name_by_key: Mapping[str, str], earlier: int) -> Message | None:
-    """Return why a new name is refused. `earlier` counts the new names before it."""
-    if check_name(name):
-        text = f"a new name has 1 to {MAX_WRITTEN_BYTES} bytes"
-        return Message(text, code="write-in-name-length", most=MAX_WRITTEN_BYTES)
-    if shared_keys := sorted(_person_keys(name) & name_by_key.keys()):
-        other = name_by_key[shared_keys[0]]
-        text = (
-            f"{name!r} is only another spelling of {other!r}; use the same name for both, or add "
-            "something that tells the two people apart"
-        )
-        return Message(text, code="write-in-same-name", name=name, other=other)
-    if earlier >= MAX_NEW_NAMES:
-        text = (
-            f"a question takes at most {MAX_NEW_NAMES} new names; mark as invalid those that "
-            "cannot affect the outcome"
-        )
-        return Message(text, code="write-in-too-many", most=MAX_NEW_NAMES)
-    return None
+    return write_in_rules.find_problems(written.question.choices, written.withdrawn, decisions)
 
 
 def find_doubts(written: WrittenQuestion, decisions: Decisions) -> Iterator[Message]:

@@ -16,10 +16,9 @@ from quorate_counting.definition import ELECTION_CODES
 from quorate_office.roll.directory import Directory, Found, Member, split_words
 from quorate_office.roll.electorates.announced import guests_of
 from quorate_office.roll.entries import NUMBER_SEPARATOR
-from quorate_office.roll.similarity import spell_out
 from quorate_proto.signing.codes import read_code
 from quorate_proto.signing.confusables import name_key
-from quorate_proto.signing.folding import fold
+from quorate_proto.signing.folding import fold, spell_out
 from quorate_proto.v1.roll_pb2 import Voter
 from quorate_record.meetings import MeetingTerms, guest_name
 

@@ -20,10 +20,10 @@ from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.intents import settle_if_idle
 from quorate_office.roll.matching import LoginIds, Person
 from quorate_office.roll.roll_copy import PAGE_SIZE, CodeState, RollCopy, trait_hashes
-from quorate_office.roll.similarity import UMLAUTS, spell_out, variant_searches
+from quorate_office.roll.similarity import variant_searches
 from quorate_office.roll.stored_codes import ENTRY
 from quorate_proto.signing.confusables import name_key
-from quorate_proto.signing.folding import fold
+from quorate_proto.signing.folding import UMLAUTS, fold, spell_out
 from quorate_proto.v1.roll_pb2 import GetRollHeadResponse, Voter
 
 # ruff: noqa: S608 - only constants are put into statements

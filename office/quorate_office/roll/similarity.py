@@ -13,14 +13,12 @@ from functools import partial
 from itertools import permutations
 
 from quorate_counting.vocabulary import in_order
-from quorate_proto.signing.folding import fold
+from quorate_proto.signing.folding import UMLAUTS, fold
 
 MIN_RESEMBLANCE = 0.75
 """The least difflib ratio of a corrected spelling. Jon and John have 0.86, Jon and Jan 0.67."""
 MIN_TYPO_CHECK_LENGTH = 8
 """In a shorter name, a typo cannot be distinguished from a different name."""
-UMLAUTS = {"ä": "ae", "ö": "oe", "ü": "ue", "Ä": "ae", "Ö": "oe", "Ü": "ue", "ß": "ss"}
-UMLAUTS |= {"ø": "oe", "Ø": "oe"}
 NAMESAKE_SUFFIX = re.compile(r" \([^()]*\)$")
 """An addition that makes a name unique, as in `Ann Lee (2)`."""
 _MIN_SHORT_FORM = 3  # Rob for Robert
@@ -173,11 +171,6 @@ def typo_variants(name: str) -> set[str]:
 def _shortened(text: str) -> set[str]:
     """Return a text, and each text that lacks one of its letters."""
     return {text, *(text[:place] + text[place + 1 :] for place in range(len(text)))}
-
-
-def spell_out(name: str) -> str:
-    """Return the `fold` of a name whose umlauts are written as ae, oe and ue."""
-    return fold(name.translate(_SPELT_OUT))
 
 
 def first_name(name: str) -> str:

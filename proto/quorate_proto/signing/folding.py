@@ -9,6 +9,9 @@ import unicodedata
 
 from quorate_proto.signing.confusables import name_key
 
+UMLAUTS = {"ä": "ae", "ö": "oe", "ü": "ue", "Ä": "ae", "Ö": "oe", "Ü": "ue", "ß": "ss"}
+UMLAUTS |= {"ø": "oe", "Ø": "oe"}
+_SPELT_OUT = str.maketrans(UMLAUTS)
 _WITH_MARK = re.compile("LATIN SMALL LETTER (?:DOTLESS )?([A-Z])(?: WITH .*| BAR)?")
 """The Unicode name of a letter with a stroke or another mark. Group 1 is the plain letter."""
 _LATIN_CODE_POINTS = range(0xE0, 0x2B0)  # from à to the end of the phonetic alphabet
@@ -37,3 +40,8 @@ def fold(name: str) -> str:
         return key
     words = key.translate(_PLAIN_LETTERS).split()
     return " ".join(sorted(words))  # the new letters may change the order
+
+
+def spell_out(name: str) -> str:
+    """Return the `fold` of a name whose umlauts are written as ae, oe and ue."""
+    return fold(name.translate(_SPELT_OUT))

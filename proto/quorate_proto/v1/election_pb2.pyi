@@ -1259,6 +1259,8 @@ class GetResultsResponse(_message.Message):
     WAITS_FOR_FIELD_NUMBER: _builtins.int
     CASTING_VOTES_FIELD_NUMBER: _builtins.int
     WRITE_INS_FIELD_NUMBER: _builtins.int
+    UNLIKE_VOTES_FIELD_NUMBER: _builtins.int
+    UNLIKE_AT_MOST_FIELD_NUMBER: _builtins.int
     outcome: Global___GetResultsOutcome.ValueType
     annulled_because: _builtins.str
     """the officer's reason, if it is annulled"""
@@ -1271,6 +1273,8 @@ class GetResultsResponse(_message.Message):
     """
     waits_for: _builtins.str
     """a sentence: which trustee must decrypt next, from when and until when"""
+    unlike_at_most: _builtins.bool
+    """they are upper bounds, since the ballots are deleted"""
     @_builtins.property
     def counts(self) -> _containers.RepeatedCompositeFieldContainer[Global___ChoiceCount]:
         """Every choice, in ballot order, zeros included; empty if there are several questions, or one that is
@@ -1287,6 +1291,12 @@ class GetResultsResponse(_message.Message):
         `result`, which never changes. `counts` follows them, and has the new names after the listed choices.
         """
 
+    @_builtins.property
+    def unlike_votes(self) -> _containers.RepeatedCompositeFieldContainer[Global___UnlikeVotes]:
+        """The votes that the review counted for a name that their spellings do not clearly resemble. The node derives
+        them from the audit log and the ballots; no hash covers them.
+        """
+
     def __init__(
         self,
         *,
@@ -1297,14 +1307,42 @@ class GetResultsResponse(_message.Message):
         waits_for: _builtins.str = ...,
         casting_votes: _abc.Mapping[_builtins.str, _builtins.bool] | None = ...,
         write_ins: _abc.Mapping[_builtins.str, _builtins.bytes] | None = ...,
+        unlike_votes: _abc.Iterable[Global___UnlikeVotes] | None = ...,
+        unlike_at_most: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["annulled_because", b"annulled_because", "casting_votes", b"casting_votes", "counts", b"counts", "outcome", b"outcome", "result", b"result", "waits_for", b"waits_for", "write_ins", b"write_ins"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["annulled_because", b"annulled_because", "casting_votes", b"casting_votes", "counts", b"counts", "outcome", b"outcome", "result", b"result", "unlike_at_most", b"unlike_at_most", "unlike_votes", b"unlike_votes", "waits_for", b"waits_for", "write_ins", b"write_ins"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___GetResultsResponse: _TypeAlias = GetResultsResponse  # noqa: Y015
+
+@_typing.final
+class UnlikeVotes(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    QUESTION_ID_FIELD_NUMBER: _builtins.int
+    NAME_FIELD_NUMBER: _builtins.int
+    VOTES_FIELD_NUMBER: _builtins.int
+    question_id: _builtins.str
+    name: _builtins.str
+    """a listed choice or a new name, never a spelling"""
+    votes: _builtins.int
+    def __init__(
+        self,
+        *,
+        question_id: _builtins.str = ...,
+        name: _builtins.str = ...,
+        votes: _builtins.int = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["name", b"name", "question_id", b"question_id", "votes", b"votes"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___UnlikeVotes: _TypeAlias = UnlikeVotes  # noqa: Y015
 
 @_typing.final
 class ListAnswersRequest(_message.Message):

@@ -20,7 +20,7 @@ from quorate_record.audit.actions import SECOND_US, ElectionHistory
 from quorate_record.audit.blame import Coverage
 from quorate_record.audit.reader import Record
 from quorate_record.audit.report import Report, format_utc
-from quorate_record.audit.write_ins import apply_review, describe_write_ins
+from quorate_record.audit.write_ins import apply_review, count_formatter, describe_write_ins
 from quorate_record.formats import archive, ballots, tally
 from quorate_record.formats.signed_messages import Head
 from quorate_record.formats.tally import Outcome
@@ -237,7 +237,9 @@ def _recount(  # noqa: PLR0913, PLR0917 - a record, and what the audit knows of 
         results = list(_apply_casting_votes(record, recount, history, report))
         if history.write_ins:
             opened = tally.read_lists(record.definition, lists, _circumstances(record, history))
-            results = apply_review(opened.count_inputs, results, history.write_ins, report)
+            results = apply_review(
+                record.definition, opened.count_inputs, results, history.write_ins, report
+            )
         _report_results(record, history, results, report)
         vote_count = sum(map(len, lists.values()))
         report.add_check("votes", vote_count, "counted again, with the same outcome")
@@ -347,7 +349,7 @@ def _describe_result(
     wording = sentences.CountWording(
         question, result, question.choices, weighted=bool(unit), weight_unit=unit
     )
-    format_count = record.definition.format_weight if unit else "{:,}".format
+    format_count = count_formatter(record.definition, question)
 
     verdict = brief_verdict(wording).removesuffix(".")
     if doubts.disputed.voters:

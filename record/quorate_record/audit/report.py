@@ -102,6 +102,35 @@ class PaperReport:
         return asdict(self)
 
 
+class ReviewedSpelling(NamedTuple):
+    """A text that voters wrote in, and what the review made of it.
+
+    Attributes:
+        question: the question's id.
+        shown_votes: `votes` as text, in the election's unit.
+        counts_for: a listed choice or a new name; None if the spelling is void.
+        unlike: the spelling does not clearly resemble that name.
+    """
+
+    question: str
+    spelling: str
+    votes: int
+    shown_votes: str
+    counts_for: str | None
+    unlike: bool
+
+    def __str__(self) -> str:
+        # JSON's escapes keep a spelling from posing as the rest of the line.
+        spelling = json.dumps(self.spelling, ensure_ascii=False)
+        fate = "void" if self.counts_for is None else f"counted for {self.counts_for}"
+        warning = ", whose name it does not clearly resemble" if self.unlike else ""
+        return f"{self.question}: {spelling} (votes: {self.shown_votes}): {fate}{warning}"
+
+    def as_json(self) -> dict[str, object]:
+        """Return it as JSON values."""
+        return {name: value for name, value in self._asdict().items() if name != "shown_votes"}
+
+
 @dataclass(slots=True)
 class Report:
     """The result of an audit.
@@ -121,6 +150,7 @@ class Report:
         missing_could_change: by question id, whether papers that are confirmed as missing could
             have changed the outcome; None if the totals do not tell. Empty without any.
         disputed_could_change: the same for disputes.
+        write_ins: every spelling, once there is a valid review of them.
     """
 
     e: bytes = b""
@@ -140,6 +170,7 @@ class Report:
     uncounted: Headcount = field(default_factory=Headcount)
     missing_could_change: dict[str, bool | None] = field(default_factory=dict[str, bool | None])
     disputed_could_change: dict[str, bool | None] = field(default_factory=dict[str, bool | None])
+    write_ins: list[ReviewedSpelling] = field(default_factory=list[ReviewedSpelling])
 
     @property
     def is_good(self) -> bool:
@@ -266,6 +297,7 @@ def as_json(report: Report, now_us: int = 0) -> dict[str, object]:
         "missing_could_change": report.missing_could_change,
         "disputed_could_change": report.disputed_could_change,
         "unknowable": list(UNKNOWABLE),
+        "write_ins": [spelling.as_json() for spelling in report.write_ins],
     }
 
 
@@ -287,6 +319,7 @@ def _render_lines(report: Report, now_us: int) -> Iterator[str]:
         yield from wrapped(_as_sentence(report.anchor))
         yield from wrapped(_as_sentence(f"stage: {report.reached}"))
     yield from _render_section("Result", report.results)
+    yield from _render_section("Review of write-ins", list(map(str, report.write_ins)))
     yield from _render_section("Notes", _all_notes(report, now_us))
     if report.checks:
         yield ""

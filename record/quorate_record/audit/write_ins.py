@@ -1,22 +1,28 @@
 """The audit of an officer's review of write-ins, which is counted again from the ballots.
 
-The audit shows what the review did. Whether a spelling really means that person is for people to
-judge, from the row in the audit log.
+The audit lists what the review did with each spelling, and warns where that looks wrong. Whether a
+spelling really means that person is for people to judge, so no warning is a finding.
 """
 
 from collections.abc import Callable, Sequence
 
 from quorate_counting.questions import Question
 from quorate_counting.result import Result, WriteIns
-from quorate_counting.write_ins import CountInput
+from quorate_counting.write_ins import CountInput, list_spellings, with_new_names
 from quorate_proto.signing.encoding import from_json
-from quorate_record.audit.report import Report
-from quorate_record.formats import archive
-from quorate_record.write_in_review import Review, accepted_in, count_review, results_in
+from quorate_record.audit.report import Report, ReviewedSpelling
+from quorate_record.formats import archive, tally
+from quorate_record.formats.definition import Definition
+from quorate_record.resemblance import count_unlike, find_look_alikes, find_unlike
+from quorate_record.write_in_review import QuestionReview, Review, accepted_in, count_review
 
 
 def apply_review(
-    count_inputs: Sequence[CountInput], results: list[Result], review: Review, report: Report
+    definition: Definition,
+    count_inputs: Sequence[CountInput],
+    results: list[Result],
+    review: Review,
+    report: Report,
 ) -> list[Result]:
     """Return the results after a review. Report an invalid one, which changes no result."""
     try:
@@ -28,16 +34,54 @@ def apply_review(
         report.add_finding(archive.ACTIONS, "has a review of write-ins that was counted wrongly")
         return results
 
-    reviewed_results = results_in(review)
+    entry_by_id = {entry.question: entry for entry in review}
     shown_results: list[Result] = []
     for count_input, result in zip(count_inputs, results, strict=True):
-        question = count_input.question
-        if written := reviewed_results.get(question.id):
-            shown_results.append(Result.from_json(question, from_json(written)))
+        if entry := entry_by_id.get(count_input.question.id):
+            shown_results.append(_report_question(definition, count_input, entry, report))
         else:
             shown_results.append(result)
     report.add_note("An officer has decided whom the written names mean; the audit log has how.")
     return shown_results
+
+
+def _report_question(
+    definition: Definition, count_input: CountInput, entry: QuestionReview, report: Report
+) -> Result:
+    """List a question's spellings, and warn of look-alike names. Return its reviewed result."""
+    question = count_input.question
+    accepted = dict(entry.accepted)
+    votes_by_spelling = list_spellings(question, count_input.profile)
+    unlike = find_unlike(question.choices, accepted)
+    format_count = count_formatter(definition, question)
+    for text in sorted(votes_by_spelling, key=lambda text: -votes_by_spelling[text]):
+        votes = votes_by_spelling[text]
+        spelling = ReviewedSpelling(
+            question=question.id,
+            spelling=text,
+            votes=votes,
+            shown_votes=format_count(votes),
+            counts_for=accepted.get(text),
+            unlike=text in unlike,
+        )
+        report.write_ins.append(spelling)
+
+    result = Result.from_json(question, from_json(entry.result))
+    extended = with_new_names(question, result)
+    new_names = extended.choices[len(question.choices) :]
+    for name, other in find_look_alikes(question.choices, new_names):
+        report.add_note(
+            f'Warning: in the question {question.id}, the names "{name}" and "{other}" look alike, '
+            "but the review treats them as two people.",
+            first=True,
+        )
+    return result.with_unlike(extended, count_unlike(question.choices, accepted, votes_by_spelling))
+
+
+def count_formatter(definition: Definition, question: Question) -> Callable[[int], str]:
+    """Return the function that writes a question's votes: as shares, if it counts those."""
+    is_in_shares = definition.weight_unit and tally.is_weighted(question)
+    return definition.format_weight if is_in_shares else "{:,}".format
 
 
 def describe_write_ins(

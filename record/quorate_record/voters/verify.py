@@ -5,7 +5,7 @@ search runs on the whole record, locally, so no server learns which ballot is th
 types their number from their letter, which exposes a ballot file made with somebody else's key.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 from textwrap import wrap
@@ -13,11 +13,19 @@ from typing import NamedTuple
 
 from quorate_counting.naming import describe_answer
 from quorate_record.audit.reader import Record
-from quorate_record.audit.report import COLUMNS, Report, sanitize, verdict, wrapped
+from quorate_record.audit.report import (
+    COLUMNS,
+    Report,
+    ReviewedSpelling,
+    sanitize,
+    verdict,
+    wrapped,
+)
 from quorate_record.evidence import Evidence, LayerEvidence, ReceiptEvidence
 from quorate_record.formats import ballots
 from quorate_record.formats.definition import format_fingerprint
 from quorate_record.voters.ballot_file import BallotFile
+from quorate_record.voters.written_votes import WrittenVote, find_written_votes
 
 
 class CheckState(StrEnum):
@@ -69,13 +77,26 @@ def check_ballot(ballot: BallotFile, number: int, record: Record) -> Iterator[Ba
         yield BallotCheck("so few ballots had your weight that they stay sealed", CheckState.FOUND)
         return
 
+    has_written_name = bool(_find_written(ballot, review=()))
     for layer in range(1, len(record.definition.trustees) + 1):
-        what = _describe_layer(record, layer, ballot.weight)
+        what = _describe_layer(record, layer, ballot.weight, has_written_name=has_written_name)
         entries = record.lists.get((layer, ballot.weight))
         if entries is None:
             yield BallotCheck(what, CheckState.NOT_YET)
         else:
             yield BallotCheck(what, _found_or_missing(sealed.layers[layer] in entries))
+
+
+def _find_written(ballot: BallotFile, review: Sequence[ReviewedSpelling]) -> list[WrittenVote]:
+    """Return the names that a ballot writes in, with what the review has made of them."""
+    vote = ballots.read_vote(ballot.definition, ballot.sealed().layers[-1])
+    if isinstance(vote, str):  # it is invalid
+        return []
+    written = list[WrittenVote]()
+    for question, answer in zip(ballot.definition.questions, vote.answers, strict=True):
+        if not isinstance(answer, int):  # a spoilt answer is a number
+            written += find_written_votes(question, answer, review)
+    return written
 
 
 def _is_on_board(record: Record, ballot_key: bytes, ciphertext: bytes) -> bool:
@@ -86,11 +107,13 @@ def _found_or_missing(is_found: bool) -> CheckState:
     return CheckState.FOUND if is_found else CheckState.MISSING
 
 
-def _describe_layer(record: Record, layer: int, weight: int) -> str:
+def _describe_layer(record: Record, layer: int, weight: int, *, has_written_name: bool) -> str:
     """Return the label of a layer's check, which names the trustee who decrypted it."""
     trustees = record.definition.trustees
     owner = trustees[layer - 1].name
-    suffix = " (your vote, as it counts)" if layer == len(trustees) else ""
+    suffix = ""
+    if layer == len(trustees):
+        suffix = _AS_CAST if has_written_name else _AS_COUNTED
     opening = record.openings.get((layer, weight))
     if opening is not None and opening.by != layer and opening.by <= len(trustees):
         substitute = trustees[opening.by - 1].name
@@ -184,6 +207,12 @@ _IF_CONFIRMED = (
     "Were you told that this very ballot was cast? Then use the file with its receipt, and tell "
     "the election officers at once."
 )
+_IF_MISREAD = (
+    "An election officer decided this. If it is not what you meant, complain to the election "
+    "officers at once."
+)
+_AS_COUNTED = " (your vote, as it counts)"
+_AS_CAST = " (your vote, as you cast it)"
 _IF_UNASKED = "If you did not ask for paper, tell the election officers at once."
 
 
@@ -216,6 +245,7 @@ class Verification:
         never_accepted: the ballot has no receipt, and is not on the board.
         number_voted: the board has some ballot with the voter's number.
         mark: a description of the number's paper mark, if it has one.
+        written: the names that `vote` writes in, and whom they count for.
     """
 
     title: str
@@ -227,6 +257,7 @@ class Verification:
     never_accepted: bool = False
     number_voted: bool = False
     mark: str = ""
+    written: tuple[WrittenVote, ...] = ()
 
     @property
     def is_good(self) -> bool:
@@ -247,10 +278,12 @@ class Verification:
             "title": self.title,
             "tracker": self.tracker,
             "vote": list(self.vote),
+            "write_ins": [written._asdict() for written in self.written],
         }
 
     def lines(self) -> Iterator[str]:
         """Yield the result as text, with advice if something is missing."""
+        yield from self._written_lines()
         yield from wrap(sanitize(self.title), COLUMNS)
         yield f"Fingerprint: {format_fingerprint(self.e)}"
         yield f"Stage: {self.report.reached}."
@@ -283,6 +316,15 @@ class Verification:
             yield ""
             yield from wrapped(f"The record itself: {verdict(self.report)}")
 
+    def _written_lines(self) -> Iterator[str]:
+        """Yield whom the written names count for. That comes first, since no check shows it."""
+        for written in self.written:
+            yield from wrapped(str(written))
+        if any(written.is_doubtful for written in self.written):
+            yield from wrapped(_IF_MISREAD)
+        if self.written:
+            yield ""
+
 
 def verify(ballot: BallotFile, number: int, record: Record, report: Report) -> Verification:
     """Verify a ballot against a record and the `report` of auditing it for the ballot's election.
@@ -313,6 +355,7 @@ def verify(ballot: BallotFile, number: int, record: Record, report: Report) -> V
         never_accepted=never_accepted(ballot, record),
         number_voted=has_voted(record, number),
         mark=describe_mark(record, number),
+        written=tuple(_find_written(ballot, report.write_ins)) if vote_lines else (),
     )
 
 

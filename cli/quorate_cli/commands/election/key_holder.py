@@ -287,7 +287,9 @@ def _print_opening(
     awaits_review = publication is not None and publication.awaits_review
     if undecided:
         lacking = "withheld ballots" if withheld else "uncounted paper ballots"
-        cause = "write-ins" if awaits_review else lacking
+        results = publication.results if publication else ()
+        written = [result.write_ins for result in results if result.write_ins]
+        cause = "write-ins" if any(votes.could_change_alone for votes in written) else lacking
         lines.append(f"No decision on {', '.join(undecided)}: {cause} could change the outcome.")
     lines.append(f"See it: {command_line('quorate', *settings.election_command('result', name))}")
     if election.stage != SealedStage.FINAL:

@@ -54,14 +54,15 @@ const announcementFields = object({ accepts: list(acceptance), act: anything, ch
  */
 /**
  * `meeting`: the fingerprint of the vote's meeting, or "". `reached`: as in a `Verdict`.
- * `results`: see `recount`; null unless the record has a published outcome and no findings.
+ * `results` and `spellings`: see `recount`. `results` is null unless the record has a published outcome and no findings.
  * `unopened`: the ballots that a trustee lists as not opening. `invalid`: those that opened, to no vote or to a copy.
  * `assessments`: what the `doubts` mean for each result.
  *
  * @typedef {{definition: Definition, reached: string, findings: import("./reader.js").Finding[],
  *   ballots: number, unopened: number, invalid: number, closedEarly: Date | null, meeting: string, doubts: import("../counting/doubts.js").Doubts,
  *   assessments: import("../counting/doubts.js").Assessment[], castingVotes: string[],
- *   corrections: Corrections | null, paper: Audited["paper"], results: Awaited<ReturnType<typeof recount>> | null}} Report
+ *   corrections: Corrections | null, paper: Audited["paper"], results: Record<string, any>[] | null,
+ *   spellings: import("./write_ins.js").Spelling[][]}} Report
  */
 
 /**
@@ -74,14 +75,15 @@ export async function auditElection(record, progress = () => {}) {
   const reader = await openRecord(record, (part) => progress(part * AFTER_LISTS, "lists"));
   const { definition, findings } = reader;
   const steps = await readSteps(reader);
-  const refused = { definition, findings, reached: steps.reached, audited: null, results: null };
+  const refused = { definition, findings, reached: steps.reached, audited: null, results: null, spellings: [] };
   if (findings.length) return refused;
   try {
     await auditArchive(reader, steps, record);
     const audited = await auditRules(reader, steps, (part) => progress(AFTER_LISTS + part * (AFTER_BALLOTS - AFTER_LISTS), "ballots"));
     progress(AFTER_BALLOTS, "count");
-    const results = audited.outcome && (await recount(reader, audited, headcount([...audited.electorate.values()])));
-    return findings.length ? refused : { ...refused, audited, results: audited.outcome?.act ? results : null };
+    const counted = audited.outcome && (await recount(reader, audited, headcount([...audited.electorate.values()])));
+    if (findings.length) return refused;
+    return audited.outcome?.act ? { ...refused, audited, ...counted } : { ...refused, audited };
   } catch (error) {
     if (!(error instanceof Violation)) throw error;
     findings.push(error.finding);

@@ -8,7 +8,7 @@ import { CodedError } from "../errors.js";
 import { equal, toBase64 } from "../formats/bytes.js";
 import { fromJson, toJson } from "../formats/canonical_json.js";
 import { isAnswer } from "../formats/questions.js";
-import { applyReview, findReview } from "./write_ins.js";
+import { applyReview, findReview, listSpellings } from "./write_ins.js";
 
 const SPACE = 0x20;
 
@@ -18,7 +18,7 @@ const SPACE = 0x20;
  * @param {import("./reader.js").RecordReader} reader
  * @param {import("./election.js").Audited} audited with an outcome
  * @param {import("../counting/count.js").Headcount} electorate
- * @returns {Promise<Record<string, any>[]>} each question's result, after any review of write-ins
+ * @returns {Promise<{results: Record<string, any>[], spellings: import("./write_ins.js").Spelling[][]}>} by question, after any review of write-ins
  */
 export async function recount(reader, { board, history, lists }, electorate) {
   const { e, meeting, questions, version } = reader.definition;
@@ -47,7 +47,9 @@ export async function recount(reader, { board, history, lists }, electorate) {
     if (history.castingVotes.has(question.id) && result.decision !== "tied") reader.report("casting-vote-wrong", { question: question.text });
     counts.push({ profile, context, result });
   }
-  return history.review.length ? applyReview(reader, history.review, counts) : counts.map(({ result }) => result);
+  const results = history.review.length ? await applyReview(reader, history.review, counts) : counts.map(({ result }) => result);
+  const spellings = counts.map(({ profile }, index) => listSpellings(history.review, questions[index], profile));
+  return { results, spellings };
 }
 
 /**

@@ -4,16 +4,24 @@
 import { countReviewed } from "../counting/write_ins.js";
 import { equal, fromUtf8, isAscending, toBase64, utf8 } from "../formats/bytes.js";
 import { fromJson, toJson } from "../formats/canonical_json.js";
+import { isCumulative, maxScoreOf } from "../formats/questions.js";
 import { anything, data, list, object, table, text } from "../formats/schema.js";
 import * as messages from "../formats/signed_messages.js";
-import { splitAnswer } from "../formats/written_names.js";
+import { sortNames, splitAnswer } from "../formats/written_names.js";
 import { checking, Violation } from "./checks.js";
 import { auditCertificates } from "./officers.js";
 import { action } from "./outcome.js";
+import { findUnlike } from "./resemblance.js";
 
 /** @typedef {import("./reader.js").RecordReader} RecordReader */
 /** @typedef {{accepted: string[][], question: string, result: Record<string, any>}} QuestionReview */
-/** The name that a voter's spelling counts for, or "" if it is invalid. @typedef {{spelling: string, name: string}} Decision */
+/**
+ * `name`: whom the spelling counts for, or "" if it is invalid. `isUnlike`: it does not clearly resemble that name.
+ *
+ * @typedef {{spelling: string, name: string, isUnlike: boolean}} Reviewed
+ */
+/** @typedef {Reviewed & {votes: bigint}} Spelling */
+/** A name on one ballot. `exceedsLimit`: with it, the ballot gives a person too many votes. @typedef {Reviewed & {exceedsLimit: boolean}} Decision */
 
 const FILE = "actions.jsonl";
 /** @type {import("../formats/schema.js").Schema<any>} */
@@ -79,6 +87,42 @@ export async function findReview(reader) {
 }
 
 /**
+ * Return a function that says what a review has made of a spelling.
+ *
+ * @param {import("../formats/questions.js").Question} question
+ * @param {string[][]} accepted
+ * @returns {(spelling: string) => Reviewed}
+ */
+function lookUpIn(question, accepted) {
+  const nameBySpelling = new Map(accepted.map(([spelling, name]) => [spelling, name]));
+  const unlike = findUnlike(question.choices, nameBySpelling);
+  return (spelling) => ({ spelling, name: nameBySpelling.get(spelling) ?? "", isUnlike: unlike.has(spelling) });
+}
+
+/**
+ * Return a reviewed question's spellings, those with the most votes first; [] for any other question.
+ *
+ * @param {QuestionReview[]} review
+ * @param {import("../formats/questions.js").Question} question
+ * @param {import("../counting/count.js").Profile} profile
+ * @returns {Spelling[]}
+ */
+export function listSpellings(review, question, profile) {
+  const entry = review.find((reviewed) => reviewed.question === question.id);
+  if (!entry) return [];
+  /** @type {Map<string, bigint>} */
+  const totals = new Map();
+  for (const { answer, weight } of profile) {
+    if (!Array.isArray(answer)) continue; // it is spoilt
+    const { names, votes } = splitAnswer(answer);
+    for (const [index, name] of names.entries()) totals.set(name, (totals.get(name) ?? 0n) + BigInt(votes[index]) * weight);
+  }
+  const lookUp = lookUpIn(question, entry.accepted);
+  const spellings = sortNames([...totals.keys()]).map((spelling) => ({ ...lookUp(spelling), votes: totals.get(spelling) ?? 0n }));
+  return spellings.sort((a, b) => Number(b.votes - a.votes));
+}
+
+/**
  * Return what a review has made of the names on a ballot.
  *
  * @param {QuestionReview[]} review
@@ -86,9 +130,23 @@ export async function findReview(reader) {
  * @returns {Decision[]}
  */
 export function decisionsFor(review, { definition, vote }) {
-  return review.flatMap(({ accepted, question }) => {
-    const answer = vote[definition.questions.findIndex(({ id }) => id === question)];
-    const spellings = Array.isArray(answer) ? splitAnswer(answer).names : [];
-    return spellings.map((spelling) => ({ spelling, name: accepted.find((pair) => pair[0] === spelling)?.[1] ?? "" }));
+  return review.flatMap(({ accepted, question: id }) => {
+    const index = definition.questions.findIndex((question) => question.id === id);
+    const answer = vote[index];
+    return Array.isArray(answer) ? decisionsIn(definition.questions[index], answer, accepted) : [];
+  });
+}
+
+/** @param {import("../formats/questions.js").Question} question @param {any[]} answer @param {string[][]} accepted */
+function decisionsIn(question, answer, accepted) {
+  const { chosen, names, votes } = splitAnswer(answer);
+  if (!names.length) return [];
+  const mostVotes = isCumulative(question) ? maxScoreOf(question) : 1;
+  const listedVotes = (/** @type {number} */ choice) => (isCumulative(question) ? chosen[choice] : Number(chosen.includes(choice)));
+  const votesByName = new Map(question.choices.map((name, choice) => [name, listedVotes(choice)]));
+  return names.map(lookUpIn(question, accepted)).map((reviewed, index) => {
+    const total = (votesByName.get(reviewed.name) ?? 0) + votes[index];
+    votesByName.set(reviewed.name, total);
+    return { ...reviewed, exceedsLimit: reviewed.name !== "" && total > mostVotes };
   });
 }

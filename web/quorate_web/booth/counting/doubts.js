@@ -6,6 +6,7 @@
 
 import { isCumulative, maxScoreOf } from "../formats/questions.js";
 import { couldAddUp, couldTurn } from "./margins.js";
+import { sum } from "./seats.js";
 
 /** @typedef {import("../formats/questions.js").Question} Question */
 /** @typedef {import("./count.js").Headcount} Headcount */
@@ -17,9 +18,10 @@ import { couldAddUp, couldTurn } from "./margins.js";
  */
 /**
  * `undecided`: the ballots that leave the question without a decision. `papers` and `disputed`: whether
- * those could have changed the outcome, or null if the totals do not tell.
+ * those could have changed the outcome, or null if the totals do not tell. `voided`: whether the votes that a
+ * review has voided could have.
  *
- * @typedef {{undecided: "" | "withheld" | "write-ins" | "uncounted", papers: boolean | null, disputed: boolean | null}} Assessment
+ * @typedef {{undecided: "" | "withheld" | "write-ins" | "uncounted", papers: boolean | null, disputed: boolean | null, voided: boolean}} Assessment
  */
 
 /** @param {bigint} a @param {bigint} b */
@@ -33,6 +35,19 @@ function mostWritten(question, result) {
   const unreviewed = unreviewedVotes(result);
   if (!unreviewed || !isCumulative(question)) return unreviewed;
   return smaller(BigInt(result.write_ins.votes), unreviewed * BigInt(maxScoreOf(question)));
+}
+
+/** Return whether the votes that a review has voided could change the outcome. @param {Question} question @param {Result} result */
+async function couldVoidedChange(question, result) {
+  const { answers, moved, votes } = result.write_ins ?? {};
+  if (!moved || result.decision === "no-quorum") return false;
+  const voided = BigInt(votes) - sum(moved.map(BigInt));
+  if (!voided) return false;
+  const none = { void: 0n, absent: 0n, written: 0n };
+  const further = isCumulative(question)
+    ? { ...none, written: smaller(voided, BigInt(answers) * BigInt(maxScoreOf(question))) }
+    : { ...none, void: smaller(voided, BigInt(answers)) };
+  return (await couldAddUp(question, result, further, none)) !== false;
 }
 
 /**
@@ -55,11 +70,12 @@ export async function assess(question, result, { disputed, disputedMarks, isPape
   const [lacksQuorum, countsBallots] = [result.decision === "no-quorum", Boolean(question.quorum && !question.quorum.counts)];
 
   /** @type {Assessment} */
-  const found = { undecided: "", papers: false, disputed: false };
-  if (withheld.voters && !lacksQuorum && (!["motion", "plurality"].includes(question.method) || (await couldChange(nobody)))) {
-    [found.undecided, found.papers] = ["withheld", null];
-  } else if (written && !lacksQuorum && (await couldChange(nobody))) {
+  const found = { undecided: "", papers: false, disputed: false, voided: await couldVoidedChange(question, result) };
+  const onlyWritten = { void: 0n, absent: 0n, written: mostWritten(question, result) };
+  if (written && !lacksQuorum && (await couldAddUp(question, result, onlyWritten, { void: 0n, absent: 0n }))) {
     [found.undecided, found.papers] = ["write-ins", null];
+  } else if (withheld.voters && !lacksQuorum && (!["motion", "plurality"].includes(question.method) || (await couldChange(nobody)))) {
+    [found.undecided, found.papers] = ["withheld", null];
   } else if (papers.voters) {
     found.papers = lacksQuorum ? countsBallots && hasQuorumWith(papers) : await couldChange(papers);
     if (!isPaperDone && found.papers !== false) [found.undecided, found.papers] = ["uncounted", true];

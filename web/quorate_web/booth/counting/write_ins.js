@@ -31,7 +31,7 @@ export async function countReviewed(question, profile, seed, context, accepted) 
   const spellings = new Set(sortNames(profile.flatMap(({ answer }) => (answer === SPOILT ? [] : splitAnswer(answer).names))));
   if (![...accepted.keys()].every((spelling) => spellings.has(spelling))) return null;
 
-  // A new name takes the place of its first spelling, so the officer has no say in a tie.
+  // A new name takes the place of its first spelling, so its wording cannot steer a tie.
   const lotNumbers = new Map(question.choices.map((name, choice) => [name, choice]));
   for (const [position, spelling] of [...spellings].entries()) {
     const name = accepted.get(spelling);

@@ -6,8 +6,9 @@
  * result that the page shows: its data, and the outcomes and charts that were drawn from it. If the
  * page or the list is false, `result.css` strikes the result out.
  * Rule 2. A record that can't be had, or that has no result yet, is no alarm and no success.
- * Rule 3. Neither the vote nor its tracker is put on the page. A written name is, but only when its
- * voter asks. Every voter is offered that, so the offer does not show who wrote one.
+ * Rule 3. Neither the vote nor its tracker is put on the page. A written name is, once a review has
+ * decided whom it counts for, because only its voter knows if that is right. It stays hidden where
+ * others use the browser.
  */
 
 import { download, largeRecordMegabytes } from "../api/http.js";
@@ -18,7 +19,7 @@ import { button, hint, paragraph } from "../ui/components.js";
 import { make } from "../ui/dom.js";
 import { keyFor, localized } from "../ui/i18n.js";
 import { showsResults } from "./picture_check.js";
-import { ALARM, decisionLines, isInCount, offerRecord, renderVerdict, summaryOf } from "./verdict.js";
+import { ALARM, isDoubtful, isInCount, offerRecord, renderDecisions, renderVerdict, summaryOf } from "./verdict.js";
 
 /** @typedef {import("../voter/ballot_file.js").Ballot} Ballot */
 /** @typedef {import("../ui/dom.js").Child} Child */
@@ -85,8 +86,8 @@ async function report(record, ballots, shown, { findDrawing, isVoteHidden }) {
   /** @type {Child[]} */
   const others = [];
   const counted = { own: 0, proxies: 0 };
-  /** Of each reviewed ballot. @type {import("../audit/write_ins.js").Decision[][]} */
-  const decisions = [];
+  /** @type {Child[]} */
+  const reviewed = [];
   for (const ballot of ballots) {
     const { definition, number } = ballot;
     const verdict = await checkInWorker(record, { ballot, number, shown });
@@ -95,22 +96,24 @@ async function report(record, ballots, shown, { findDrawing, isVoteHidden }) {
       verdict.findings.push({ code: "result-other", who: [], details: {} });
     }
     const summary = summaryOf(verdict);
-    if (verdict.decisions && !isVoteHidden) decisions.push(verdict.decisions);
     const isProxy = Boolean(definition.meeting?.entitled.proxies.some(([, , card]) => card === number));
     const whose = isProxy && hint("check.proxy");
-    const rendered = renderVerdict({ ballot, definition, number, isVoteHidden }, { ...verdict, vote: null }, record);
+    const decisions = isVoteHidden ? [] : (verdict.decisions ?? []);
+    if (decisions.length) reviewed.push(whose, renderDecisions(decisions));
+    const rendered = renderVerdict({ ballot, definition, number, isVoteHidden }, { ...verdict, vote: null, decisions: null }, record);
     if (summary === "found.doubt" || summary === "found.missing") {
       for (const passed of rendered.querySelectorAll(".looks > :not(.flaw)")) passed.remove();
       rendered.classList.toggle("disproved", verdict.findings.length > 0);
       if (summary === "found.doubt") return [rendered]; // it holds for every ballot
       others.push(whose, rendered);
-    } else if (isInCount(verdict)) counted[isProxy ? "proxies" : "own"]++;
+    } else if (isInCount(verdict) && decisions.some(isDoubtful)) reviewed.push(hint("written.ballot"));
+    else if (isInCount(verdict)) counted[isProxy ? "proxies" : "own"]++;
     else if (summary === "found.withheld") others.push(whose, ...withheld(definition));
     else if (summary === "unaccepted.title") others.push(whose, rendered);
     else throw new Error("the record has no result");
   }
   const done = (/** @type {string} */ key, /** @type {number} */ count) => count > 0 && make("p", { class: "done" }, localized(key, { count }));
-  return [done("check.counted", counted.own), done("check.proxies", counted.proxies), decisions.length > 0 && offerDecisions(decisions.flat()), ...others];
+  return [...reviewed, done("check.counted", counted.own), done("check.proxies", counted.proxies), ...others];
 }
 
 /** Return a page's results, after any review of write-ins. @param {string} shown */
@@ -118,17 +121,6 @@ function shownResults(shown) {
   const { questions, write_ins = {} } = JSON.parse(shown);
   const reviewed = new Map(Object.entries(write_ins));
   return questions.map((/** @type {{id: string}} */ result) => reviewed.get(result.id) ?? result);
-}
-
-/** @param {import("../audit/write_ins.js").Decision[]} decisions */
-function offerDecisions(decisions) {
-  const lines = make("div");
-  const details = make("details", { class: "aside" }, make("summary", {}, localized("written.ask")), lines);
-  details.addEventListener("toggle", () => {
-    const content = decisions.length ? decisionLines(decisions) : [paragraph("written.none")];
-    lines.replaceChildren(...(details.open ? content : []));
-  });
-  return details;
 }
 
 /** @param {Ballot["definition"]} definition */

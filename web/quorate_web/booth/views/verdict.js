@@ -44,6 +44,7 @@ export function renderVerdict(subject, verdict, record) {
   const heading = summaryOf(verdict);
   if (heading === "unaccepted.title") return neverAccepted(unaccepted, paper);
   const isAlarm = heading === "found.missing" || heading === "found.doubt";
+  const written = isVoteHidden ? [] : (decisions ?? []);
   const lines = checks.map(({ what, who = "", state }) =>
     make(
       "li",
@@ -55,7 +56,8 @@ export function renderVerdict(subject, verdict, record) {
   return make(
     "div",
     isAlarm ? ALARM : { class: "receipt" },
-    make("h3", {}, localized(heading)),
+    written.length > 0 && renderDecisions(written),
+    make("h3", {}, localized(heading === "found.all" && written.some(isDoubtful) ? "written.ballot" : heading)),
     heading !== "found.doubt" && make("ul", { class: "looks" }, lines),
     Boolean(paper) && markLines(paper),
     vote &&
@@ -65,15 +67,23 @@ export function renderVerdict(subject, verdict, record) {
         paragraph("found.vote"),
         make("p", { class: "code", translate: "no" }, tracker),
         voteSummary(definition.questions, vote),
-        decisions && decisionLines(decisions),
       ),
     isAlarm && renderFindings(subject, verdict, record),
   );
 }
 
+/** Return whether a review may have gone against a voter's intent. @param {import("../audit/write_ins.js").Decision} decision */
+export const isDoubtful = ({ isUnlike, name }) => isUnlike || !name;
+
 /** Say whom a voter's written names count for. @param {import("../audit/write_ins.js").Decision[]} decisions */
-export const decisionLines = (decisions) =>
-  decisions.map(({ spelling, name }) => paragraph(name ? "written.accepted" : "written.invalid", { spelling, name }));
+export function renderDecisions(decisions) {
+  const lines = decisions.map(({ exceedsLimit, name, spelling }) => {
+    if (!name) return paragraph("written.invalid", { spelling });
+    return paragraph(exceedsLimit ? "written.excess" : "written.accepted", { spelling, name });
+  });
+  if (!decisions.some(isDoubtful)) return make("div", { class: "note" }, lines);
+  return make("div", { class: "note warn" }, lines, paragraph("written.misread"));
+}
 
 /**
  * Say whether the public list has a ballot that the voter's key has signed.

@@ -4,9 +4,7 @@
 import { fetchDefinition, fetchMisplaced } from "../api/election.js";
 import { Unavailable, download } from "../api/http.js";
 import { runInWorker } from "../audit/worker_client.js";
-import { unreviewedVotes } from "../counting/doubts.js";
 import { winnersOf } from "../counting/margins.js";
-import { sortByAmount, sum } from "../counting/seats.js";
 import { withNewNames } from "../counting/write_ins.js";
 import { CodedError } from "../errors.js";
 import { choiceName } from "../form/rules.js";
@@ -21,6 +19,7 @@ import { fingerprintOf, headingOf } from "../ui/notices.js";
 import { readTokenOf } from "../voter/read_token.js";
 import { VoterError } from "../voter/voter_error.js";
 import { showDeleted } from "./deleted.js";
+import { spellingTable, writeInLines } from "./write_in_report.js";
 
 /** @typedef {import("../audit/election.js").Report} Report */
 
@@ -172,11 +171,12 @@ function findingsBox(definition, findings) {
  * @param {number} at the question's place
  * @param {string[]} misplaced
  */
-function resultSection({ assessments, castingVotes, definition, doubts }, result, at, misplaced) {
+function resultSection({ assessments, castingVotes, definition, doubts, spellings }, result, at, misplaced) {
   const [question, assessment] = [withNewNames(definition.questions[at], result), assessments[at]];
   const [{ counts = [], heads, seats, withdrawn = [] }, { undecided }] = [result, assessment];
   const unit = question.weighted === false ? {} : definition;
   const votes = question.weighted === false ? doubts.withheld.voters : doubts.withheld.weight;
+  const format = (/** @type {bigint} */ amount) => share(unit, amount);
   const winners = undecided ? [] : winnersOf(question, result);
   const rows = question.choices.map((_name, choice) =>
     make(
@@ -201,39 +201,20 @@ function resultSection({ assessments, castingVotes, definition, doubts }, result
     verbatim("h2", question.text),
     undecided === "withheld" && headline(() => _("No decision: withheld ballots could change the outcome.")),
     undecided === "uncounted" && headline(() => _("No decision: uncounted paper ballots could change the outcome.")),
-    undecided === "write-ins" && headline(() => _("No decision")),
-    undecided && unreviewedVotes(result) > 0n && headline(() => _("Write-in votes could change the outcome.")),
+    undecided === "write-ins" && [headline(() => _("No decision")), headline(() => _("Write-in votes could change the outcome."))],
     undecided ? castingVotes.includes(question.id) && paragraph("verify.casting-vote-void") : decisionLines(result),
     misplaced.includes(question.id) && headline(() => _("Warning: the answers were in the wrong order, so this result may be wrong.")),
     withdrawn.map((/** @type {number} */ choice) =>
       make("p", {}, withName(({ name }) => _("{} withdrew, and is left out of the count.", name), () => question.choices[choice])),
     ),
-    result.write_ins && writeInLines(question, result.write_ins, unit),
+    result.write_ins && writeInLines(question, result, { assessment, format, spellings: spellings[at] }),
     votes > 0n && make("p", {}, live(() => _("Votes withheld: {}. Too few ballots have their weight to keep them secret, so they stay unopened.", share(unit, votes)))),
     doubts.papers.voters > 0n && make("p", {}, live(() => paperSentences(doubts, assessment).join(" "))),
     doubts.disputed.voters > 0n && make("p", {}, live(() => disputeSentence(assessment))),
     counts.length > 0 && ["irv", "meek", "scottish-stv"].includes(question.method) && hint("verify.first"),
     make("table", {}, Boolean(heads) && make("tr", {}, make("td"), measures.map((key) => make("th", { class: "figure", scope: "col" }, localized(key)))), rows),
+    spellings[at].length > 0 && spellingTable(spellings[at], format),
   );
-}
-
-/**
- * Return the write-in votes, and where a review has moved them. No spelling is shown.
- *
- * @param {import("../formats/questions.js").Question} question with the new names
- * @param {{votes: number | string, moved?: (number | string)[]}} writeIns
- * @param {{weight_unit?: string}} unit
- */
-function writeInLines(question, { votes, moved }, unit) {
-  if (!moved) return make("p", {}, live(() => _("Write-in votes that are not reviewed: {}.", share(unit, BigInt(votes)))));
-  const gains = moved.map(BigInt);
-  const gainers = sortByAmount(gains, [...gains.keys()].filter((choice) => gains[choice]));
-  const voided = BigInt(votes) - sum(gains);
-  const listGains = () => gainers.map((choice) => `${choiceName(question, choice)} ${share(unit, gains[choice])}`).join(", ");
-  return [
-    gainers.length > 0 && make("p", {}, withName(({ name }) => _("Write-in votes counted after the review: {}.", name), listGains)),
-    voided > 0n && make("p", {}, live(() => _("Void write-in votes: {}.", share(unit, voided)))),
-  ];
 }
 
 /** @param {Report["doubts"]} doubts @param {Report["assessments"][number]} assessment */
