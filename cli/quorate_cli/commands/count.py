@@ -1,15 +1,23 @@
 """`quorate count`: count ballot files from elections held elsewhere."""
 
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
-from typing import Annotated
+from typing import TYPE_CHECKING, Annotated
 
 import typer
 
 from quorate_cli import streams
 from quorate_cli.options.common import JsonOption, file_name
+from quorate_cli.options.count_declaration import (
+    CandidateOption,
+    ElectionOption,
+    check_declared_reading,
+    declare_by_election,
+    declare_by_names,
+)
 from quorate_cli.options.count_input import (
     BestOption,
     ColumnsOption,
@@ -55,6 +63,9 @@ from quorate_counting.publishing.verdict import brief_verdict
 from quorate_counting.questions import MAX_LIST_SEATS, MAX_SEATS
 from quorate_counting.registry import method_names
 
+if TYPE_CHECKING:
+    from quorate_office.recount.declaration import Declaration
+
 _ARBITRARY_TIE_BREAKS = {
     "lot": "by lot",
     "ballot-order": "by ballot order",
@@ -72,8 +83,12 @@ FilesArgument = Annotated[
     ),
 ]
 MethodOption = Annotated[
-    str,
-    typer.Option("--method", metavar="METHOD", help=f"Counting method: {method_names()}."),
+    str | None,
+    typer.Option(
+        "--method",
+        metavar="METHOD",
+        help=f"Counting method: {method_names()}. Needed unless you give --election.",
+    ),
 ]
 SeatsOption = Annotated[
     int | None,
@@ -159,7 +174,9 @@ def count(  # noqa: PLR0913 - one argument per option
     given: Given,
     files: FilesArgument,
     *,
-    method: MethodOption,
+    method: MethodOption = None,
+    candidates: CandidateOption = None,
+    election: ElectionOption = None,
     seats: SeatsOption = None,
     ties: TiesOption = "lot",
     lot: LotOption = "",
@@ -190,24 +207,21 @@ def count(  # noqa: PLR0913 - one argument per option
 ) -> None:
     """Count ballot files from another election. Needs no cluster.
 
+    For a table, declare the candidates with --candidate or --election, or their names are guessed.
     Notes say how a table was read: check them. A file with errors is not counted: its errors are
     listed by line, and the other files are still counted. With --json, each file gives one line of
     output.
 
     Exits with 0 if every file was counted, otherwise with 6.
 
+    Example: quorate count chair.csv --method irv --candidate Ann --candidate Ben --candidate Cy
+
+    Example: quorate count ballots.xlsx --election board.toml --question chair
+
     Example: quorate count ward1.blt ward2.blt --method scottish-stv
 
     Example: quorate count fee.csv --method motion --majority "at least 2/3" --quorum 20
     """
-    rules = given.rules
-    grade_names = tuple(grade.strip() for grade in grades.split(",") if grade.strip())
-    try:
-        count_options = CountOptions(method, seats, top, grade_names, ties)
-    except QuestionError as error:
-        raise typer.BadParameter(str(error)) from error
-    count_options = _with_vote_limits(count_options, votes, max_per_candidate, max_yes)
-    _check_rules(rules, count_options)
     if blt is not None and len(files) > 1:
         raise typer.BadParameter("works with one ballot file only", param_hint="--write-blt")
     read_options = ReadOptions(
@@ -227,20 +241,51 @@ def count(  # noqa: PLR0913 - one argument per option
         unreadable=unreadable,
         decimal_mark=decimal_mark,
     )
-    is_single_file = len(files) == 1
+    rules = given.rules
+    if election is not None:
+        declaration = declare_by_election(election, question, given.options)
+        rules = rules.with_rules_of(declaration.question)
+        _check_rules(rules, declaration.question)
+        read_ballots = _declared_reader(declaration, encoding, read_options)
+    else:
+        count_options = _count_options(method, seats, top, grades, ties)
+        count_options = _with_vote_limits(count_options, votes, max_per_candidate, max_yes)
+        _check_rules(rules, count_options.question())
+        read_ballots = partial(read, options=count_options, encoding=encoding, how=read_options)
+        if candidates:
+            declaration = declare_by_names(candidates, count_options)
+            read_ballots = _declared_reader(declaration, encoding, read_options)
+
     lot_seed = lot.encode(errors="surrogateescape")
+
+    def count_file(file: Path) -> tuple[BallotSet, Result]:
+        return rules.count(read_ballots(_read_file(file)), lot_seed)
+
+    _count_files(files, count_file, given, blt, rounds=rounds, as_json=as_json)
+
+
+def _count_files(  # noqa: PLR0913 - the files, and what to do with their counts
+    files: Sequence[Path],
+    count_file: Callable[[Path], tuple[BallotSet, Result]],
+    given: Given,
+    blt: Path | None,
+    *,
+    rounds: bool,
+    as_json: bool,
+) -> None:
+    """Print each file's count or its errors. Exits with an error if any file was refused."""
+    is_single_file = len(files) == 1
     counted = 0
     refused = 0
     for file in _while_output_is_read(files):
         try:
-            ballots = read(_read_file(file), count_options, encoding, read_options)
-            ballots, result = rules.count(ballots, lot_seed)
+            ballots, result = count_file(file)
         except BallotFileError as error:
             refused += 1
             _print_errors(file, error, as_json=as_json)
             continue
         counted += 1
-        _warn_of_unsure_grades(ballots.question, grade_names)
+        _warn_of_unsure_grades(ballots.question, given)
         prefix = "" if is_single_file else f"{file}: "
         command = declaring_command(file, ballots, given.options)
         _print_reading_notes(file, ballots, command, as_json=as_json)
@@ -250,7 +295,7 @@ def count(  # noqa: PLR0913 - one argument per option
             _print_full_count(ballots, result, prefix)
         else:
             _print_summary(ballots, result, prefix)
-        _suggest_star_2(file, ballots.question, result, len(set(rules.withdrawn)))
+        _suggest_star_2(file, ballots.question, result, len(set(given.rules.withdrawn)))
         if blt is not None:
             _save_as_blt(blt, ballots)
     if refused and not is_single_file:
@@ -259,9 +304,33 @@ def count(  # noqa: PLR0913 - one argument per option
         raise typer.Exit(LocalError.exit_code)
 
 
-def _warn_of_unsure_grades(question: Question, given_grades: tuple[str, ...]) -> None:
-    if given_grades and unsure(question):
+def _warn_of_unsure_grades(question: Question, given: Given) -> None:
+    if "--grades" in given.options and unsure(question):
         console.warn(f"--grades: {describe_unsure(question)}; the order is no, abstain, yes")
+
+
+def _declared_reader(
+    declaration: "Declaration", encoding: str | None, read_options: ReadOptions
+) -> Callable[[bytes], BallotSet]:
+    """Return the function that reads a table for a declared question. Raises a usage error."""
+    # Imported here, because that takes longer than most counts.
+    from quorate_office.recount.ballots import read_declared  # noqa: PLC0415
+
+    check_declared_reading(read_options, declaration.question.kind)
+    return partial(read_declared, declaration=declaration, encoding=encoding, how=read_options)
+
+
+def _count_options(
+    method: str | None, seats: int | None, top: int, grades: str, ties: str
+) -> CountOptions:
+    """Return the options of the method. Raises a usage error."""
+    if method is None:
+        raise typer.BadParameter("--method is missing; give it, or --election")
+    grade_names = tuple(grade.strip() for grade in grades.split(",") if grade.strip())
+    try:
+        return CountOptions(method, seats, top, grade_names, ties)
+    except QuestionError as error:
+        raise typer.BadParameter(str(error)) from error
 
 
 def _with_vote_limits(
@@ -279,10 +348,10 @@ def _with_vote_limits(
         raise usage_error(error) from error
 
 
-def _check_rules(rules: CountRules, options: CountOptions) -> None:
+def _check_rules(rules: CountRules, question: Question) -> None:
     """Raise a usage error if the rules do not fit the method, before any file is read."""
     try:
-        rules.check(options.question())
+        rules.check(question)
     except QuestionError as error:
         raise usage_error(error) from error
 

@@ -30,7 +30,8 @@ QuestionOption = Annotated[
     typer.Option(
         "--question",
         metavar="TEXT",
-        help="The question to count, if a form has several. A part of its text is enough.",
+        help="The question to count, if a form or an election file has several. A part of its "
+        "text is enough.",
     ),
 ]
 IgnoreOption = Annotated[
@@ -42,7 +43,8 @@ KeepOption = Annotated[
     typer.Option(
         "--keep",
         metavar="COLUMN",
-        help="Count this column or row as a candidate, whatever it looks like. Repeatable.",
+        help="Where names are guessed: count this column or row as a candidate, whatever it looks "
+        "like. Repeatable.",
     ),
 ]
 EmptyOption = Annotated[
@@ -125,6 +127,6 @@ UnreadableOption = Annotated[
         "--unreadable",
         metavar="RULE",
         help="If a cell has no meaning: void the ballot, or refuse the file. Default: void for a "
-        "few ballots, otherwise refuse.",
+        "few ballots if the names are guessed, otherwise refuse.",
     ),
 ]

@@ -9,7 +9,15 @@ from contextlib import suppress
 from dataclasses import replace
 
 from quorate_counting.answer_words import meaning_of
-from quorate_counting.answers import EQUAL_RANK, Answer, Profile, is_wide, pack, unpack
+from quorate_counting.answers import (
+    EQUAL_RANK,
+    Answer,
+    Profile,
+    is_wide,
+    pack,
+    unpack,
+    unpack_with_names,
+)
 from quorate_counting.formats.abif import looks_like_abif, read_abif
 from quorate_counting.formats.blt import looks_like_blt, read_blt
 from quorate_counting.formats.candidate_names import unique_labels
@@ -26,7 +34,7 @@ from quorate_counting.formats.model import (
     listing,
     refusal,
 )
-from quorate_counting.formats.preflib import read_archive_format
+from quorate_counting.formats.preflib import is_archive_format, read_archive_format
 from quorate_counting.formats.sheet import read_sheets
 from quorate_counting.formats.sheet_lists import is_one_column
 from quorate_counting.formats.table import Table, read_tables
@@ -62,14 +70,54 @@ def read(
     Without `encoding`, text that is not Unicode is read as Latin-1 with a warning. Raises
     BallotFileError for an invalid file, and QuestionError for an unknown method.
     """
-    if len(data) > MAX_BYTES:
-        raise refusal(WHOLE_FILE, f"it is larger than {MAX_BYTES // 1024**2} MiB")
+    _check_size(data)
 
     def read_once(read_options: ReadOptions) -> BallotSet:
         content = _read_content(data, options, encoding, read_options)
-        return _fit_to_method(content, options, read_options)
+        ballots = fit_to_question(content, build_question(content, options), read_options)
+        return _with_guessed_meanings(ballots)
 
     return read_every_way(read_once, how or ReadOptions())
+
+
+def read_as_tables(
+    data: bytes, encoding: str | None, sheet: str = "", *, one_column: bool = False
+) -> tuple[list[Table], list[str]]:
+    """Return the tables of a file that must be a sheet, and any warning. Raises BallotFileError."""
+    _check_size(data)
+    try:
+        if is_workbook(data):
+            return read_tables(data, sheet=sheet, leading_zeros=False), []
+        utf8, guessed_encoding = as_utf8(data, encoding)
+        utf8 = _with_line_feeds(utf8)
+        format_tests = (is_archive_format, looks_like_blt, looks_like_tally_sheet, looks_like_abif)
+        if any(is_format(utf8) for is_format in format_tests):
+            raise refusal(
+                WHOLE_FILE,
+                "this file is no table, and names its candidates itself; count it with --method, "
+                "and without --candidate or --election",
+            )
+        tables = read_tables(utf8, "utf-8", sheet, one_column=one_column)
+    except InputError as error:
+        raise refusal(error.line, str(error)) from None
+    return tables, _warn_of_encoding(guessed_encoding)
+
+
+def _check_size(data: bytes) -> None:
+    if len(data) > MAX_BYTES:
+        raise refusal(WHOLE_FILE, f"it is larger than {MAX_BYTES // 1024**2} MiB")
+
+
+def _with_line_feeds(utf8: bytes) -> bytes:
+    """Return a text without the line ends of classic Mac OS."""
+    return utf8 if b"\n" in utf8 else utf8.replace(b"\r", b"\n")
+
+
+def _warn_of_encoding(guessed_encoding: str) -> list[str]:
+    if not guessed_encoding:
+        return []
+    read_as = f"this is not UTF-8, and was read as {guessed_encoding}"
+    return [f"{read_as}; if that is wrong, name its --encoding"]
 
 
 def read_every_way(
@@ -113,12 +161,7 @@ def _read_content(
         else:
             utf8, guessed_encoding = as_utf8(data, encoding)
             content = _read_text(utf8, options, read_options)
-            if guessed_encoding:
-                content.warnings.insert(
-                    0,
-                    f"this is not UTF-8, and was read as {guessed_encoding}; if that is wrong, "
-                    "name its --encoding",
-                )
+            content.warnings[:0] = _warn_of_encoding(guessed_encoding)
     except InputError as error:
         raise refusal(error.line, str(error)) from None
     return content
@@ -128,8 +171,7 @@ def _read_text(utf8: bytes, options: CountOptions, read_options: ReadOptions) ->
     """Detect the format of a text, and read it. A text of no other format is a table."""
     if not utf8.strip():
         raise refusal(WHOLE_FILE, "it is empty")
-    if b"\n" not in utf8:
-        utf8 = utf8.replace(b"\r", b"\n")  # the line ends of classic Mac OS
+    utf8 = _with_line_feeds(utf8)
 
     inapplicable_options = [*_SHEET_OPTIONS, "best"]
     if content := read_archive_format(utf8, options.question(), read_options):
@@ -161,18 +203,18 @@ def _read_csv(utf8: bytes, read_options: ReadOptions) -> list[Table]:
     return tables
 
 
-def _fit_to_method(
-    content: FileContent, options: CountOptions, read_options: ReadOptions
+def fit_to_question(
+    content: FileContent, question: Question, read_options: ReadOptions
 ) -> BallotSet:
     """Return a file's ballots as answers of the kind that the method counts."""
-    question = _apply_no_opinion(_build_question(content, options), content, read_options)
+    question = _apply_no_opinion(question, content, read_options)
     valid_answers, decimals = content.weighted.profile()
     void = valid_answers.pop(VOID, 0)
     profile: Profile = valid_answers
 
     if question.kind == "scoring" and content.kind != "scoring":
         needed = "numbers of votes" if question.counting_method.cumulative else "scores"
-        raise refusal(WHOLE_FILE, f"the file has rankings, but {options.method} needs {needed}")
+        raise refusal(WHOLE_FILE, f"the file has rankings, but {question.method} needs {needed}")
     if question.kind == "choosing" and content.kind == "ranking":
         profile = _rankings_to_choices(question, profile)
         _check_not_all_approved(question, profile)
@@ -182,11 +224,8 @@ def _fit_to_method(
     elif has_vote_limits(question):
         void += apply_vote_limits(question, valid_answers, read_options, content)
 
-    if question.counting_method.is_motion:
-        profile = _renumber_for_motion(question, profile)
-        question = replace(question, choices=MOTION_CHOICES)
-        content.candidates = tuple(map(Candidate, MOTION_CHOICES))
-    elif set(map(meaning_of, question.choices)) - {"Abstain"} == {"Yes", "No"}:
+    meanings = set(map(meaning_of, question.choices)) - {"Abstain"}
+    if meanings == {"Yes", "No"} and not question.counting_method.is_motion:
         content.warnings.append(
             "Yes and No are counted as candidates; --method motion says whether it is adopted"
         )
@@ -207,7 +246,19 @@ def _fit_to_method(
     )
 
 
-def _build_question(content: FileContent, options: CountOptions) -> Question:
+def _with_guessed_meanings(ballots: BallotSet) -> BallotSet:
+    """Return a motion's ballots with the choices Yes, No and Abstain. Other ballots stay."""
+    if not ballots.question.counting_method.is_motion:
+        return ballots
+    return replace(
+        ballots,
+        profile=_renumber_for_motion(ballots.question, ballots.profile),
+        question=replace(ballots.question, choices=MOTION_CHOICES),
+        candidates=tuple(map(Candidate, MOTION_CHOICES)),
+    )
+
+
+def build_question(content: FileContent, options: CountOptions) -> Question:
     """Return the question that the ballots answer."""
     choices = unique_labels(
         [candidate for candidate in content.candidates if not candidate.withdrawn]
@@ -286,7 +337,9 @@ def _remove_overvotes(
     Raises BallotFileError if they are the majority, which suggests the wrong method or seats.
     """
     total = sum(profile.values())
-    overvotes = [packed for packed in profile if len(unpack(question, packed)) > question.max]
+    overvotes = [
+        packed for packed in profile if len(unpack_with_names(question, packed)) > question.max
+    ]
     void = sum(map(profile.pop, overvotes))
     if 2 * void > total and not read_options.overvote:
         raise refusal(

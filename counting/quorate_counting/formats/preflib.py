@@ -82,13 +82,21 @@ _Header = Mapping[bytes, _Line]
 """The header of a PrefLib file: the value of each key, such as `TITLE`."""
 
 
+def is_archive_format(data: bytes) -> bool:
+    """Return whether a UTF-8 file is one of PrefLib or of a Scottish ward."""
+    return _is_preflib(data) or bool(_WARD_HEADER.match(data) and _WARD_CANDIDATE.search(data))
+
+
+def _is_preflib(data: bytes) -> bool:
+    comments = _COMMENTS.match(data)
+    return bool(comments and re.search(rb"(?m)^# NUMBER ALTERNATIVES:", comments[0]))
+
+
 def read_archive_format(
     data: bytes, question: Question, read_options: ReadOptions
 ) -> FileContent | None:
     """Parse a UTF-8 file, or return None if it has neither format. Raises BallotFileError."""
-    comments = _COMMENTS.match(data)
-    is_preflib = comments and re.search(rb"(?m)^# NUMBER ALTERNATIVES:", comments[0])
-    if not is_preflib and not (_WARD_HEADER.match(data) and _WARD_CANDIDATE.search(data)):
+    if not is_archive_format(data):
         return None
 
     lines = [_Line(number, text.strip()) for number, text in enumerate(data.splitlines(), 1)]
@@ -96,7 +104,7 @@ def read_archive_format(
     for line in lines:
         if match := _HEADER_LINE.match(line.text):
             header[match[1]] = _Line(line.number, match[2])
-    parts = _split_preflib(lines, header) if is_preflib else _split_ward(lines)
+    parts = _split_preflib(lines, header) if _is_preflib(data) else _split_ward(lines)
     content = _read_as_blt(lines, parts, read_options)
     _check_voters(header, content)
 

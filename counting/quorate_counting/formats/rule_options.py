@@ -26,7 +26,13 @@ from quorate_counting.formats.model import (
     refusal,
 )
 from quorate_counting.formats.unheaded import UnheadedColumnError
-from quorate_counting.questions import MAX_LIST_SEATS, MAX_SEATS, Question, QuestionError
+from quorate_counting.questions import (
+    DEFAULT_RUNOFF,
+    MAX_LIST_SEATS,
+    MAX_SEATS,
+    Question,
+    QuestionError,
+)
 from quorate_counting.result import Result
 from quorate_counting.rules import Headcount, read_ratio
 from quorate_counting.slate import why_cannot_withdraw
@@ -60,6 +66,23 @@ class CountRules:
     entitled: int = 0
     withdrawn: tuple[str, ...] = ()
     invalid: int = 0
+
+    def with_rules_of(self, question: Question) -> "CountRules":
+        """Return these facts of a count with the rules that a question states itself."""
+        casting_vote = (self.casting_vote or "pending") if question.casting_vote else None
+        return replace(
+            self,
+            majority=question.majority.as_json() if question.majority else None,
+            quorum=question.quorum.as_json() if question.quorum else None,
+            threshold=question.threshold.as_json() if question.threshold else None,
+            casting_vote=casting_vote,
+            runoff=None if question.runoff == DEFAULT_RUNOFF else question.runoff,
+            none_of_the_above=question.none_of_the_above,
+            default_option=question.default_option,
+            ratios={name: f"{pro}:{con}" for name, (pro, con) in question.ratios},
+            option_quorum=question.option_quorum,
+            list_sizes=dict(zip(question.choices, question.list_sizes, strict=False)),
+        )
 
     def check(self, question: Question) -> Question:
         """Return a sample question with these rules. Raises QuestionError if they cannot apply."""

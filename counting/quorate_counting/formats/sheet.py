@@ -23,7 +23,7 @@ and in the files of the other languages.
 
 import re
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from fractions import Fraction
 from itertools import accumulate, islice
@@ -98,7 +98,7 @@ from quorate_counting.formats.table import (
 from quorate_counting.formats.vote_limits import has_vote_limits
 from quorate_counting.vocabulary import Headings, Words
 
-_MAX_COLUMNS = 2 * MAX_CANDIDATES
+MAX_COLUMNS = 2 * MAX_CANDIDATES
 _ONE_VOTE = Weight(1)
 _UNREADABLE_ONE_IN = 20
 """One ballot, or one in so many, may be unreadable. More suggest that we misread the sheet."""
@@ -248,8 +248,8 @@ class _SheetReader:
 
     def _read_columns(self, width: int, *, is_upright: bool) -> FileContent:
         """Return the ballots in the first `width` columns. Raises BallotFileError."""
-        if width > _MAX_COLUMNS:
-            raise refusal(self._header.line, f"there may be at most {_MAX_COLUMNS:,} columns")
+        if width > MAX_COLUMNS:
+            raise refusal(self._header.line, f"there may be at most {MAX_COLUMNS:,} columns")
         # Pad the short rows, so that every ballot has a cell in each column.
         ballots = [
             row.cells if len(row.cells) >= width else row.cells + [""] * (width - len(row.cells))
@@ -317,7 +317,7 @@ class _SheetReader:
         content.warnings += self._add_empty_rows(layout, content.weighted)
         content.warnings += self._check_titles(layout)
         if layout.weight and not self._read_options.decimal_mark:
-            content.ambiguous_weight = _find_ambiguous_weight(layout.weight)
+            content.ambiguous_weight = find_ambiguous_weight(layout.weight.cells)
         content.warnings += self._check_stated_totals(layout, ballots, content.weighted)
         content.warnings += self._check_repeated_identifiers(layout.identifiers, ballots)
         content.warnings += self._check_unsubmitted_rows(layout)
@@ -488,7 +488,7 @@ class _SheetReader:
 
         weights = list[Fraction]()
         for row in self._rows:
-            digits, decimals = _parse_weight(
+            digits, decimals = parse_sheet_weight(
                 row.text([layout.weight.index]), self._read_options.decimal_mark
             )
             weights.append(Fraction(digits, 10**decimals))
@@ -607,7 +607,7 @@ class _SheetReader:
             try:
                 weight = _ONE_VOTE
                 if layout.weight:
-                    weight = _parse_weight(weight_cell, self._read_options.decimal_mark)
+                    weight = parse_sheet_weight(weight_cell, self._read_options.decimal_mark)
                 try:
                     packed = answers.parse(vote_cells, lines)
                 except UnreadableError as error:
@@ -860,7 +860,7 @@ def _find_unsubmitted_signs(column: Column) -> set[str]:
     return set()
 
 
-def _parse_weight(cell: str, decimal_mark: str | None) -> Weight:
+def parse_sheet_weight(cell: str, decimal_mark: str | None) -> Weight:
     """Parse a weight as a spreadsheet writes it. Raises ValueError."""
     text = plain_digits(cell)
     if isinstance(cell, NumberCell):
@@ -882,16 +882,16 @@ def _parse_weight(cell: str, decimal_mark: str | None) -> Weight:
     return weight
 
 
-def _find_ambiguous_weight(weights: Column) -> str:
+def find_ambiguous_weight(weights: Collection[str]) -> str:
     """Return a weight such as 1.200 if every point could mark thousands, or else "".
 
     Raises BallotFileError if other weights have commas, since the point is then hardly decimal.
     """
     # A workbook's `NumberCell` is never ambiguous.
-    cells_with_point = [cell for cell in weights.cells if "." in cell and type(cell) is str]
+    cells_with_point = [cell for cell in weights if "." in cell and type(cell) is str]
     if not cells_with_point or not all(map(_THOUSANDS.fullmatch, cells_with_point)):
         return ""
-    if any("," in cell for cell in weights.cells):
+    if any("," in cell for cell in weights):
         reason = (
             f"the weights have decimal commas, so write {cells_with_point[0]} without its point"
         )

@@ -153,6 +153,12 @@ class Column:
         return heading_key(self.heading)
 
     @property
+    def question(self) -> str:
+        """The question in a heading such as `Who shall chair? [Alder]`, or ""."""
+        question, _ = _split_heading(self)
+        return question
+
+    @property
     def name(self) -> str:
         """The heading without any question: `Alder` for `Who shall chair? [Alder]`."""
         _, name = _split_heading(self)
@@ -333,7 +339,7 @@ class LayoutFinder:
             names=question.names,
             weight=weight,
             overvote_rank=self._find_overvote_column(question, ignored),
-            identifiers=[column for column in side_columns if _identifies_ballots(column)],
+            identifiers=[column for column in side_columns if identifies_ballots(column)],
             left_out=left_out,
             warnings=self._warnings,
             spoiling=spoiling,
@@ -343,7 +349,7 @@ class LayoutFinder:
         """Return `Layout.spoiling`. Warn of a column about validity that is not understood."""
         spoiling = dict[int, set[str]]()
         for column in side_columns:
-            spoiling_cells = _find_spoiling_cells(column)
+            spoiling_cells = find_spoiling_cells(column)
             if spoiling_cells:
                 spoiling[column.index] = spoiling_cells
             # Besides the spoiling cells we expect one text, the word for a valid ballot. If there
@@ -1121,6 +1127,12 @@ def is_bookkeeping(heading: str) -> bool:
     return is_identifier(heading) or key in _TIME or key in _BOOKKEEPING
 
 
+def may_have_weights(column: Column) -> bool:
+    """Return whether a column has numbers, and a heading that can mean weights."""
+    is_headed_so = column.key in _WEIGHT or column.key in _MAYBE_WEIGHT
+    return is_headed_so and any(map(_NUMERIC.fullmatch, column.cells))
+
+
 def _count_cells(ballots: Sequence[list[str]], index: int) -> Counter[str]:
     """Return how often a column has each cell that is not empty."""
     return Counter(filter(None, map(itemgetter(index), ballots)))
@@ -1194,7 +1206,7 @@ def _warn_of_write_ins(side_columns: Sequence[Column]) -> Iterator[str]:
             )
 
 
-def _find_spoiling_cells(column: Column) -> set[str]:
+def find_spoiling_cells(column: Column) -> set[str]:
     """Return the cells of a column beside the votes which say that the ballot is invalid."""
     key = column.key
     says_valid = key in _VALID
@@ -1267,7 +1279,7 @@ def _has_answers(column: Column) -> bool:
     return any(times > 1 or re.search("[;>]", cell) for cell, times in column.cells.items())
 
 
-def _identifies_ballots(column: Column) -> bool:
+def identifies_ballots(column: Column) -> bool:
     """Return whether a column has each voter's number, name or e-mail address."""
     if column.key in _IDENTIFIER or column.heading in _PERSON:
         return True
