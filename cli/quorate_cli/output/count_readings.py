@@ -8,6 +8,7 @@ from quorate_cli.output.readings import readings_table
 from quorate_counting.answer_words import meaning_of
 from quorate_counting.formats.model import BallotSet, excerpt
 from quorate_counting.formats.readings import ReadAs, Reading, rare_first
+from quorate_counting.formats.sheet_answers import UNREADABLE
 from quorate_counting.questions import MOTION_CHOICES
 
 _MAX_VOTE_LINES = 24
@@ -45,8 +46,14 @@ def declaring_command(file: Path, ballots: BallotSet, options: Mapping[str, Sequ
     weights = [reading for reading in ballots.readings if reading.read_as is ReadAs.WEIGHT]
     if weights and "--weight" not in options:
         words += ["--weight", weights[0].column]
+    has_unreadable = any(
+        reading.read_as is ReadAs.SPOILT and reading.detail == UNREADABLE
+        for reading in ballots.readings
+    )
+    if has_unreadable and "--unreadable" not in options:
+        words += ["--unreadable", "void"]
 
-    names = [name for name, _ in ballots.guessed_names]
+    names = [" ".join(name.split()) for name, _ in ballots.guessed_names]
     if ballots.question.counting_method.is_motion:
         name_by_meaning = {meaning_of(name): name for name in names}
         names = [name_by_meaning.get(meaning, meaning) for meaning in MOTION_CHOICES]

@@ -96,6 +96,7 @@ from quorate_counting.formats.table import (
     stated_count,
 )
 from quorate_counting.formats.vote_limits import has_vote_limits
+from quorate_counting.questions import Question
 from quorate_counting.vocabulary import Headings, Words
 
 MAX_COLUMNS = 2 * MAX_CANDIDATES
@@ -147,7 +148,8 @@ def read_sheets(
     contents_by_sheet = dict[str, FileContent]()
     for table in tried_tables:
         try:
-            contents_by_sheet[table.sheet] = _SheetReader(table, options, read_options).read()
+            reader = _SheetReader(table, options.question(), read_options, options.seats)
+            contents_by_sheet[table.sheet] = reader.read()
         except BallotFileError:
             if len(tables) == 1:
                 raise
@@ -168,6 +170,13 @@ def read_sheets(
     return content
 
 
+def find_remarks(
+    table: Table, header_index: int, question: Question, read_options: ReadOptions
+) -> list[Row]:
+    """Return the rows that seem to be no ballots, such as totals. Raises BallotFileError."""
+    return _SheetReader(table, question, read_options, question.seats, header_index).remarks
+
+
 def _refuse_survey_export(table: Table) -> None:
     """Refuse an export whose headings take several rows, which would be misread as ballots."""
     headings = {heading_key(cell) for cell in table.rows[0].cells}
@@ -181,25 +190,35 @@ def _refuse_survey_export(table: Table) -> None:
 
 
 class _SheetReader:
-    """Reads one table. The constructor finds its header, and sets the ballots' rows apart."""
+    """Reads one table. The constructor finds its header, and sets the ballots' rows apart.
 
-    def __init__(self, table: Table, options: CountOptions, read_options: ReadOptions) -> None:
+    `stated_seats` is None if the user has not given the number of seats.
+    """
+
+    def __init__(
+        self,
+        table: Table,
+        question: Question,
+        read_options: ReadOptions,
+        stated_seats: int | None,
+        header_index: int | None = None,
+    ) -> None:
         if not table.rows:
             raise refusal(WHOLE_FILE, "it is empty")
         _refuse_survey_export(table)
         self._table = table
         self._read_options = read_options
-        self._options = options
+        self._stated_seats = stated_seats
 
-        question = options.question()
-        header_index = find_header(table.rows, CellReader(question, empty=read_options.empty))
+        if header_index is None:
+            header_index = find_header(table.rows, CellReader(question, empty=read_options.empty))
         self._header = table.rows[header_index]
         self._cell_reader = CellReader(
             question, _meaning_of_zero(self._header, read_options), read_options.empty
         )
         """Maps a cell's text to its marks: `(2,)` for "2", `()` for "-", None if unreadable."""
         self._titles = table.rows[:header_index]
-        self._remarks = list(self._titles)
+        self.remarks = list(self._titles)
         """All rows that are no ballots: titles, totals, footers and repeated headers."""
         self._rows = self._separate_remarks(table.rows[header_index + 1 :])
         """The rows that are ballots."""
@@ -226,6 +245,9 @@ class _SheetReader:
                 raise
             return content
 
+    def _new_reader(self, table: Table, read_options: ReadOptions) -> "_SheetReader":
+        return _SheetReader(table, self._cell_reader.question, read_options, self._stated_seats)
+
     def _widest_row(self) -> int:
         return max(len(row.cells) for row in (self._header, *self._rows))
 
@@ -238,8 +260,7 @@ class _SheetReader:
         filled = {index for index in unheaded if any(row.text([index]) for row in self._rows)}
         if not filled or any(any(row.cells[width:]) for row in self._rows):
             return None
-        read_options = replace(self._read_options, unheaded="ignore")
-        reader = _SheetReader(self._table, self._options, read_options)
+        reader = self._new_reader(self._table, replace(self._read_options, unheaded="ignore"))
         try:
             content = reader.read(is_upright=is_upright)
         except BallotFileError:
@@ -327,7 +348,7 @@ class _SheetReader:
     def _read_transposed(self) -> FileContent:
         """Return the ballots of a table that has one in each column."""
         table = transpose(self._header, self._rows)
-        reader = _SheetReader(table, self._options, replace(self._read_options, columns=None))
+        reader = self._new_reader(table, replace(self._read_options, columns=None))
         content = reader.read(is_upright=True)
         note = "the table is transposed: below, a column is one of its rows, and a line a column"
         content.notes = [*self._describe_remarks(), note, *content.notes]
@@ -338,10 +359,10 @@ class _SheetReader:
 
     def _describe_remarks(self) -> Iterator[str]:
         """Yield the notes that name the rows which are no ballots."""
-        for row in sorted(self._remarks)[:MAX_ERRORS]:
+        for row in sorted(self.remarks)[:MAX_ERRORS]:
             yield f"line {row.line} is not a ballot: {excerpt(', '.join(row.filled))}"
-        if len(self._remarks) > MAX_ERRORS:
-            yield f"{len(self._remarks) - MAX_ERRORS:,} more lines are not ballots"
+        if len(self.remarks) > MAX_ERRORS:
+            yield f"{len(self.remarks) - MAX_ERRORS:,} more lines are not ballots"
 
     def _has_points(self, layout: Layout) -> bool:
         """Return whether cells such as `3 points` make the highest number the best rank."""
@@ -357,9 +378,9 @@ class _SheetReader:
         return any(map(has_points, texts)) and "lowest" not in map(stated_best, labels)
 
     def _separate_remarks(self, rows: list[Row]) -> list[Row]:
-        """Return the rows that are ballots. The others join `_remarks`."""
+        """Return the rows that are ballots. The others join `remarks`."""
         footer_start = self._find_footer(rows)
-        self._remarks += rows[footer_start:]
+        self.remarks += rows[footer_start:]
         body = rows[:footer_start]
 
         # Summaries and statistics are looked for only near the ends of the table.
@@ -384,7 +405,7 @@ class _SheetReader:
             if is_ballot:
                 ballots.append(row)
             else:
-                self._remarks.append(row)
+                self.remarks.append(row)
             previous_is_remark = not is_ballot
         return ballots
 
@@ -579,7 +600,7 @@ class _SheetReader:
         answers = MarkedAnswers(layout, self._cell_reader, read_options)
         step = len(ballots) // _SAMPLE_ROWS + 1  # which spreads the sample over the whole table
         sample = [[row[column.index] for column in layout.columns] for row in ballots[::step]]
-        labels = [" ".join(row.filled) for row in self._remarks]
+        labels = [" ".join(row.filled) for row in self.remarks]
         labels += [column.heading for column in layout.columns]
         answers.check_sample(sample, labels, line)
         return answers
@@ -729,7 +750,7 @@ class _SheetReader:
         for row in self._titles:
             match = _SEATS.search(" ".join(row.filled))
             seats = int(match[1] or match[2]) if match else 0
-            if seats > 1 and not self._options.seats:
+            if seats > 1 and not self._stated_seats:
                 yield f"line {row.line} speaks of {seats} seats, but 1 is filled; add --seats N"
 
         if not self._titles or layout.shape != "candidates":
@@ -747,7 +768,7 @@ class _SheetReader:
         """Compare what titles and footers say with the ballots."""
         # A stated number may count the rows, or the votes, which are the sum of the whole weights.
         actual_counts = {len(ballots), sum(weighted.whole.values())}
-        for row in self._remarks:
+        for row in self.remarks:
             stated = stated_count(row)
             if stated is not None and stated not in actual_counts:
                 yield (
@@ -756,7 +777,7 @@ class _SheetReader:
                 )
 
         # A single row of totals should have the sum of each candidate's column.
-        totals = [row for row in self._remarks if is_total(row) and stated_count(row) is None]
+        totals = [row for row in self.remarks if is_total(row) and stated_count(row) is None]
         if len(totals) != 1 or layout.weight or layout.shape != "candidates":
             return
         for column in layout.columns:

@@ -87,6 +87,8 @@ _PAPER_HEADING = Headings(
 )
 """With `_WRITE_IN`, the headings that Quorate's own sheets of paper ballots have."""
 
+UNREADABLE = "unreadable"
+"""The detail of a reading whose ballots are void because the cell has no meaning."""
 Explanation = tuple[str, ReadAs, str]
 """A value in a cell, how it was read, and what it means: a line of the table of readings."""
 
@@ -278,7 +280,7 @@ class MarkedAnswers(Answers):
         """Yield how a cell below a candidate is read."""
         marks = self._read_votes(cell) if self._is_cumulative else self._cell_reader[cell]
         if marks is None:
-            yield cell, ReadAs.SPOILT, "" if cell in SPOILT else "unreadable"
+            yield cell, ReadAs.SPOILT, "" if cell in SPOILT else UNREADABLE
         elif marks:
             yield cell, ReadAs.ANSWER, self._describe_marks(marks)
         elif not cell and self._empty_is_last:

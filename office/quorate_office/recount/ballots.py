@@ -33,6 +33,7 @@ from quorate_counting.formats.rank_rules import LineReport, Rank, RankRules
 from quorate_counting.formats.readings import ReadAs
 from quorate_counting.formats.sheet import find_ambiguous_weight, parse_sheet_weight
 from quorate_counting.formats.sheet_cells import NO_OPINION
+from quorate_counting.formats.table import fold
 from quorate_counting.formats.unheaded import UnheadedColumnError
 from quorate_counting.formats.vote_limits import pack_votes
 from quorate_counting.questions import MOTION_CHOICES, Question
@@ -40,7 +41,14 @@ from quorate_counting.written_names import split_answer
 from quorate_office.paper.sheet_reader import SheetBallots
 from quorate_office.paper.typed import Given
 from quorate_office.recount.declaration import Declaration
-from quorate_office.recount.sheet import read_declared_sheet
+from quorate_office.recount.sheet import read_declared_sheet, unknown_words
+
+_PAPER_ADVICE = "; for totals, use --total"
+"""The reader's hint at an option that only `quorate paper enter` has."""
+_UNREADABLE_ADVICE = (
+    "declare any candidate who is missing, correct the row or delete it if it is no ballot, or add "
+    "--unreadable void"
+)
 
 
 def read_declared(
@@ -50,21 +58,40 @@ def read_declared(
     how: ReadOptions | None = None,
 ) -> BallotSet:
     """Return a sheet's ballots for a declared question. Raises BallotFileError."""
+    given_options = how or ReadOptions()
 
     def read_once(options: ReadOptions) -> BallotSet:
+        if options.unheaded != given_options.unheaded:  # the other reading, for comparison
+            return _read(
+                data, _with_strangers(data, declaration, encoding, options), encoding, options
+            )
         try:
             return _read(data, declaration, encoding, options)
         except UnheadedColumnError as error:
             ballots = _read(data, declaration, encoding, replace(options, unheaded="ignore"))
             return replace(ballots, unheaded=UnheadedColumns(error.line, error.places))
 
-    return read_every_way(read_once, how or ReadOptions())
+    return read_every_way(read_once, given_options)
+
+
+def _with_strangers(
+    data: bytes, declaration: Declaration, encoding: str | None, options: ReadOptions
+) -> Declaration:
+    """Return the question with the unknown words of doubtful columns as further candidates."""
+    question = declaration.question
+    sheet = read_declared_sheet(data, declaration, encoding, replace(options, unheaded="ignore"))
+    words = {fold(word) for column in sheet.doubtful for word in unknown_words(column, question)}
+    return replace(
+        declaration, question=replace(question, choices=(*question.choices, *sorted(words)))
+    )
 
 
 def _read(
     data: bytes, declaration: Declaration, encoding: str | None, options: ReadOptions
 ) -> BallotSet:
-    read_question, sheet, notes = read_declared_sheet(data, declaration, encoding, options)
+    read_question, sheet, notes, doubtful = read_declared_sheet(
+        data, declaration, encoding, options
+    )
     if not sheet.ballots:
         raise refusal(sheet.header.line, "this was read as the header, but no ballot follows")
     question = declaration.question
@@ -75,6 +102,9 @@ def _read(
         warnings=sheet.warnings,
         readings=sheet.readings,
     )
+    if doubtful:
+        places = tuple(column.index for column in doubtful)
+        content.unheaded = UnheadedColumns(sheet.header.line, places)
     _check_no_opinion(sheet, question, options)
     _BallotCollector(declaration, read_question, options, content).add_all(sheet)
     if declaration.options is None:
@@ -121,6 +151,7 @@ class _BallotCollector:
         equal_ranks = declaration.question.counting_method.equal_ranks
         self._rank_rules = RankRules(options, equal_ranks=equal_ranks)
         self._broken_rules = Counter[str]()
+        self._is_advice_given = False
 
     def add_all(self, sheet: SheetBallots) -> None:
         """Add the ballots, notes and warnings. Raises BallotFileError."""
@@ -176,9 +207,12 @@ class _BallotCollector:
 
     def _void(self, problem: str, lines: Sequence[int]) -> bytes:
         """Return VOID for unreadable rows, if the user wants that. Raises ValueError."""
+        problem = problem.removesuffix(_PAPER_ADVICE)
         if self._options.unreadable != "void":
             times = f" ({len(lines):,} times)" if len(lines) > 1 else ""
-            raise ValueError(f"{problem}{times}; to void such ballots, add --unreadable void")
+            advice = "" if self._is_advice_given else f"; {_UNREADABLE_ADVICE}"
+            self._is_advice_given = True
+            raise ValueError(f"{problem}{times}{advice}")
         self._report.add(f"{problem}; the ballot is void (see --unreadable)", lines)
         return VOID
 

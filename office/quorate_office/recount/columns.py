@@ -310,7 +310,11 @@ def _check_is_header(rows: Sequence[Row], group: Group, question: Question) -> N
     if group.shape == "choices":
         # Below candidates come marks. A candidate's name may also be a mark, as `X` and `1` are.
         marks = CellReader(question)
-        cells = [cell for column in group.columns for cell in column.cells if marks[cell] is None]
+        cells = list[str]()
+        for column in group.columns:
+            # A header of several names may be repeated on each page.
+            repeated = {column.heading} if len(group.columns) > 1 else set[str]()
+            cells += [cell for cell in column.cells if marks[cell] is None and cell not in repeated]
     else:
         places = [column.index for column in group.columns]
         above = rows if group.shape == "cell" else rows[:-1]

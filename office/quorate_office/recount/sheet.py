@@ -18,11 +18,13 @@ from quorate_counting.formats.model import (
     WHOLE_FILE,
     BallotFileError,
     ReadOptions,
+    allows_several_names,
     excerpt,
     listing,
     refusal,
 )
 from quorate_counting.formats.rank_rules import name_lines
+from quorate_counting.formats.sheet import MAX_COLUMNS, find_remarks
 from quorate_counting.formats.sheet_cells import CellReader
 from quorate_counting.formats.sheet_layout import (
     Column,
@@ -32,7 +34,7 @@ from quorate_counting.formats.sheet_layout import (
     may_have_weights,
 )
 from quorate_counting.formats.sheet_transposed import VOTER_HEADING, transpose
-from quorate_counting.formats.table import MAX_HEADER_ROW, Row, Table, heading_key, is_remark
+from quorate_counting.formats.table import MAX_HEADER_ROW, Row, Table, fold, heading_key, is_remark
 from quorate_counting.questions import Question
 from quorate_office.paper import typed
 from quorate_office.paper.sheet_columns import Headings, SheetOptions, UnknownColumnError
@@ -41,14 +43,20 @@ from quorate_office.recount.columns import Selection, names_candidates, select_q
 from quorate_office.recount.declaration import Declaration
 
 _SAMPLE_ROWS = 200
+_MAX_STRANGERS = 100
+"""A column with more different texts has comments, and no forgotten candidates."""
 
 
 class DeclaredSheet(NamedTuple):
-    """A sheet's ballots, as they are marked, and the question that they were read for."""
+    """A sheet's ballots, as they are marked, and the question that they were read for.
+
+    `doubtful` are the unread columns without a heading that may have undeclared names.
+    """
 
     question: Question
     sheet: SheetBallots
     notes: list[str]
+    doubtful: list[Column]
 
 
 def read_declared_sheet(
@@ -64,8 +72,11 @@ def read_declared_sheet(
     header, titles = _prepare_header(selection, question)
     sheet_options = _leave_out_others(selection, header, declaration, question, options)
 
-    rows = selection.table.rows
-    table = replace(selection.table, rows=[header, *rows[selection.header_index + 1 :]])
+    rows = selection.table.rows[selection.header_index + 1 :]
+    if totals := _find_totals(selection, question, options):
+        rows = [row for row in rows if row.line not in totals]
+        warnings.append(f"{name_lines(totals)}: not read, as it seems to be a total or a remark")
+    table = replace(selection.table, rows=[header, *rows])
     sheet = read_table([question], table, sheet_options)
     if sheet.header.line != header.line:
         raise refusal(
@@ -80,7 +91,40 @@ def read_declared_sheet(
         if options.columns != "voters" or reading.column != VOTER_HEADING
     )
     notes = list(_describe(selection, tables, options))
-    return DeclaredSheet(question, sheet._replace(warnings=warnings, readings=readings), notes)
+    sheet = sheet._replace(warnings=warnings, readings=readings)
+    return DeclaredSheet(question, sheet, notes, _find_doubtful(selection, declaration, options))
+
+
+def _find_doubtful(
+    selection: Selection, declaration: Declaration, options: ReadOptions
+) -> list[Column]:
+    """Return the columns without a heading beside the answer that have only unknown words.
+
+    The reader takes them for notes. They could also name a candidate whom the user has forgotten.
+    """
+    question = declaration.question
+    group = selection.group
+    takes_more_names = allows_several_names(question) and typed.takes_names(question)
+    if group.shape == "choices" or not takes_more_names or question.write_ins:
+        return []  # the reader itself asks about written names
+    last_place = max(column.index for column in group.columns)
+    following = [column for column in selection.columns if column.index > last_place]
+    heading_places = [column.index for column in (*following, *selection.ignored) if column.heading]
+    end = min((place for place in heading_places if place > last_place), default=MAX_COLUMNS)
+    doubtful = list[Column]()
+    for column in following:
+        is_unclaimed = column.index < end and fold(column.title) != fold(options.weight)
+        if not is_unclaimed or not 0 < len(unknown_words(column, question)) <= _MAX_STRANGERS:
+            continue
+        if not any(names_candidates(question, cell) for cell in column.cells):
+            doubtful.append(column)
+    return doubtful
+
+
+def unknown_words(column: Column, question: Question) -> list[str]:
+    """Return the cells of a column that have letters, and do not stand for blank or spoilt."""
+    words = (cell for cell in column.cells if any(map(str.isalpha, cell)))
+    return [word for word in words if not typed.is_sign(question, word)]
 
 
 def _is_one_column(table: Table, question: Question) -> bool:
@@ -154,6 +198,15 @@ def _question_to_read(selection: Selection, declaration: Declaration) -> Questio
     return question
 
 
+def _find_totals(selection: Selection, question: Question, options: ReadOptions) -> set[int]:
+    """Return the lines of sums and averages, whose numbers could pass for a ballot's marks."""
+    if selection.group.shape != "choices":
+        return set()  # where ballots name candidates, such a row is refused
+    header = selection.table.rows[selection.header_index]
+    remarks = find_remarks(selection.table, selection.header_index, question, options)
+    return {row.line for row in remarks if row.line > header.line}
+
+
 def _prepare_header(selection: Selection, question: Question) -> tuple[Row, dict[str, str]]:
     """Return the header as the reader needs it, and the old heading of each that was replaced."""
     header = selection.table.rows[selection.header_index]
@@ -190,6 +243,10 @@ def _leave_out_others(
     options: ReadOptions,
 ) -> SheetOptions:
     """Return the reader's options, which ignore the other questions. Raises BallotFileError."""
+    for column in selection.columns:
+        if column.key == "overvoterank" and column.cells:  # BetterVoting's
+            reason = "overvotes in a column of their own are read only without a declaration"
+            raise refusal(header.line, f"{reason}; omit --candidate and --election")
     left_out = [*selection.ignored]
     for rival in selection.rivals:
         left_out += rival.columns
@@ -258,6 +315,9 @@ def _may_be_candidate(column: Column, selection: Selection, declaration: Declara
         is_choice = typed.named_choice(other, column.name) is not None
         if is_choice or key in labels:
             return False
+    highest_mark = max(len(selection.columns), declaration.question.best + 1)
+    if len(column.cells) == column.cells.total() > highest_mark:
+        return False  # it has more different values than there are marks, as ballot numbers have
     marks = CellReader(declaration.question)
     return any(marks[cell] or cell.isdecimal() for cell in column.cells)
 
