@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from quorate_cli.output.console import format_table
+from quorate_cli.output.console import MAX_PADDING, format_table
 from quorate_counting.formats.model import excerpt, listing
 from quorate_counting.formats.readings import MAX_IGNORED_VALUES, ReadAs, Reading, by_column
 
@@ -16,11 +16,14 @@ def readings_table(readings: Sequence[Reading]) -> list[str]:
     """Return the table's lines. A column with many values shows the first, which are the rarest."""
     rows: list[tuple[str, str, str, str]] = []
     for column, column_readings in by_column(readings).items():
+        heading = column
+        if len(column) > MAX_PADDING:  # a form's question would shift the cells beside it
+            rows.append((column, "", "", ""))
+            heading = ""
         if _is_serial(column_readings):
             values = listing(reading.value for reading in column_readings)
-            rows.append((column, values, ReadAs.IGNORED.value, "1 each"))
+            rows.append((heading, values, ReadAs.IGNORED.value, "1 each"))
             continue
-        heading = column
         for reading in column_readings[:_SHOWN_VALUES]:
             value = excerpt(reading.value) if reading.value else "(empty)"
             rows.append((heading, value, _describe(reading), f"{reading.times:,}"))

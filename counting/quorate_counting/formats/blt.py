@@ -23,7 +23,7 @@ from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Sequence
 from typing import Never
 
-from quorate_counting.answers import pack, unpack
+from quorate_counting.answers import pack, split_packed, unpack
 from quorate_counting.display import visible
 from quorate_counting.formats.candidate_names import (
     parse_candidate,
@@ -387,6 +387,8 @@ def write_blt(ballot_set: BallotSet) -> bytes:
     """
     if ballot_set.question.kind == "scoring":
         raise ValueError("a BLT file holds rankings, and these ballots hold scores")
+    if any(split_packed(ballot_set.question, packed)[1] for packed in ballot_set.profile):
+        raise ValueError("a BLT file cannot hold written names, and these ballots have some")
     return "".join(f"{line}\n" for line in _format_lines(ballot_set)).encode()
 
 

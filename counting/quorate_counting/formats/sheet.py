@@ -81,6 +81,7 @@ from quorate_counting.formats.sheet_readings import list_readings
 from quorate_counting.formats.sheet_transposed import VOTER_HEADING, check_upright, transpose
 from quorate_counting.formats.sheet_unheaded import (
     find_doubtful,
+    find_merged_header,
     find_unheaded_beside,
     with_unheaded_answers,
 )
@@ -212,6 +213,8 @@ class _SheetReader:
 
         if header_index is None:
             header_index = find_header(table.rows, CellReader(question, empty=read_options.empty))
+            if read_options.unheaded:
+                header_index = find_merged_header(table.rows, header_index)
         self._header = table.rows[header_index]
         self._cell_reader = CellReader(
             question, _meaning_of_zero(self._header, read_options), read_options.empty
@@ -253,15 +256,19 @@ class _SheetReader:
 
     def _read_beside_unheaded(self, *, is_upright: bool) -> FileContent | None:
         """Return a refused sheet's ballots, if its only fault is an answer in several columns."""
+        rows = self._table.rows
+        header_index = find_merged_header(rows, rows.index(self._header))
+        header = rows[header_index]
+        below = rows[header_index + 1 :]
         # A line of CSV that is longer than the header may have slipped cells. In a workbook, the
         # header merely ends with its last heading.
-        width = self._widest_row() if self._table.sheet else len(self._header.cells)
-        unheaded = [index for index in range(1, width) if not self._header.text([index])]
-        filled = {index for index in unheaded if any(row.text([index]) for row in self._rows)}
-        if not filled or any(any(row.cells[width:]) for row in self._rows):
+        width = self._widest_row() if self._table.sheet else len(header.cells)
+        unheaded = [index for index in range(1, width) if not header.text([index])]
+        filled = {index for index in unheaded if any(row.text([index]) for row in below)}
+        if not filled or any(any(row.cells[width:]) for row in below):
             return None
-        reader = self._new_reader(self._table, replace(self._read_options, unheaded="ignore"))
         try:
+            reader = self._new_reader(self._table, replace(self._read_options, unheaded="ignore"))
             content = reader.read(is_upright=is_upright)
         except BallotFileError:
             return None

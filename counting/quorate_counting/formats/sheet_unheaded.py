@@ -9,14 +9,33 @@ Tellers also put notes into such a column. `load` therefore reads the sheet both
 `CountRules.count` refuses it if the outcomes differ.
 """
 
+from collections.abc import Sequence
 from dataclasses import replace
 
 from quorate_counting.formats.model import MAX_CANDIDATES, allows_several_names
 from quorate_counting.formats.sheet_cells import NO_MARK
 from quorate_counting.formats.sheet_layout import Column, Layout
 from quorate_counting.formats.sheet_lists import split_cells
-from quorate_counting.formats.table import fold
+from quorate_counting.formats.table import MAX_HEADER_ROW, Row, fold
 from quorate_counting.questions import Question
+
+_SAMPLE_ROWS = 1000
+
+
+def find_merged_header(rows: Sequence[Row], guessed_index: int) -> int:
+    """Return the header's index, which is above the guessed one if that is a ballot's.
+
+    Merged headings leave the header with fewer filled cells than the ballots, so that it looks like
+    a title. A ballot shows itself by names that other rows have too.
+    """
+    for index in range(guessed_index, -1, -1):
+        row = rows[index]
+        below = rows[index + 1 : MAX_HEADER_ROW + _SAMPLE_ROWS]
+        other_cells = {cell for other in below if other.cells != row.cells for cell in other.cells}
+        is_repeated_at_once = bool(below) and below[0].cells == row.cells
+        if other_cells.isdisjoint(row.filled) and not is_repeated_at_once:
+            return index
+    return guessed_index
 
 
 def find_unheaded_beside(layout: Layout) -> list[Column]:

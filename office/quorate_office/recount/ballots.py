@@ -80,7 +80,7 @@ def _with_strangers(
     """Return the question with the unknown words of doubtful columns as further candidates."""
     question = declaration.question
     sheet = read_declared_sheet(data, declaration, encoding, replace(options, unheaded="ignore"))
-    words = {fold(word) for column in sheet.doubtful for word in unknown_words(column, question)}
+    words = {fold(word) for column in sheet.doubtful for word in unknown_words(column)}
     return replace(
         declaration, question=replace(question, choices=(*question.choices, *sorted(words)))
     )

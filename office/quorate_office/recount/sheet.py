@@ -25,7 +25,7 @@ from quorate_counting.formats.model import (
 )
 from quorate_counting.formats.rank_rules import name_lines
 from quorate_counting.formats.sheet import MAX_COLUMNS, find_remarks
-from quorate_counting.formats.sheet_cells import CellReader
+from quorate_counting.formats.sheet_cells import NO_MARK, SPOILT, CellReader
 from quorate_counting.formats.sheet_layout import (
     Column,
     find_header,
@@ -114,17 +114,17 @@ def _find_doubtful(
     doubtful = list[Column]()
     for column in following:
         is_unclaimed = column.index < end and fold(column.title) != fold(options.weight)
-        if not is_unclaimed or not 0 < len(unknown_words(column, question)) <= _MAX_STRANGERS:
+        if not is_unclaimed or not 0 < len(unknown_words(column)) <= _MAX_STRANGERS:
             continue
         if not any(names_candidates(question, cell) for cell in column.cells):
             doubtful.append(column)
     return doubtful
 
 
-def unknown_words(column: Column, question: Question) -> list[str]:
+def unknown_words(column: Column) -> list[str]:
     """Return the cells of a column that have letters, and do not stand for blank or spoilt."""
     words = (cell for cell in column.cells if any(map(str.isalpha, cell)))
-    return [word for word in words if not typed.is_sign(question, word)]
+    return [word for word in words if word not in NO_MARK and word not in SPOILT]
 
 
 def _is_one_column(table: Table, question: Question) -> bool:
@@ -247,7 +247,7 @@ def _leave_out_others(
         if column.key == "overvoterank" and column.cells:  # BetterVoting's
             reason = "overvotes in a column of their own are read only without a declaration"
             raise refusal(header.line, f"{reason}; omit --candidate and --election")
-    left_out = [*selection.ignored]
+    left_out = [*selection.ignored, *_find_other_write_ins(selection, declaration, header.line)]
     for rival in selection.rivals:
         left_out += rival.columns
     columns_by_place = {column.index: column for column in selection.columns}
@@ -271,6 +271,27 @@ def _leave_out_others(
         except LocalError:
             pass  # the reader reports it, if the cells do not settle it
         return sheet_options
+
+
+def _find_other_write_ins(
+    selection: Selection, declaration: Declaration, line: int
+) -> Iterator[Column]:
+    """Yield the columns with the written names of other questions. Raises BallotFileError."""
+    question = declaration.question
+    of_question = Headings([question])
+    of_ballot = Headings([question, *declaration.other_questions])
+    for column in selection.columns:
+        heading = Row(line, [column.heading])
+        fits_question = bool(of_question.written_places(heading))
+        fits_ballot = bool(of_ballot.written_places(heading))
+        if fits_ballot and not fits_question:
+            yield column
+        elif fits_question and not fits_ballot:
+            raise refusal(
+                line,
+                f"the column {excerpt(column.title)} may belong to several questions; add the "
+                f"question's id to its heading, as in {excerpt(f'{question.id} write-in')}",
+            )
 
 
 def _with_unheaded(left_out: Sequence[Column], selection: Selection) -> list[int]:
