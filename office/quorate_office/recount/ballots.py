@@ -12,6 +12,7 @@ from dataclasses import replace
 from shlex import quote
 from typing import cast
 
+from quorate_counting.answer_words import describe_unsure, unsure
 from quorate_counting.answers import SPOILT, Answer, check, pack
 from quorate_counting.formats.load import build_question, fit_to_question, read_every_way
 from quorate_counting.formats.model import (
@@ -36,7 +37,7 @@ from quorate_counting.formats.sheet_cells import NO_OPINION
 from quorate_counting.formats.table import fold
 from quorate_counting.formats.unheaded import UnheadedColumnError
 from quorate_counting.formats.vote_limits import pack_votes
-from quorate_counting.questions import MOTION_CHOICES, Question
+from quorate_counting.questions import Question
 from quorate_counting.written_names import split_answer
 from quorate_office.paper.sheet_reader import SheetBallots
 from quorate_office.paper.typed import Given
@@ -111,10 +112,8 @@ def _read(
         content.title = question.text
     else:
         question = build_question(content, declaration.options)
-    if question.counting_method.is_motion and question.choices != MOTION_CHOICES:
-        meanings = zip(question.choices, MOTION_CHOICES, strict=False)
-        pairs = (f"{excerpt(name)} means {meaning.lower()}" for name, meaning in meanings)
-        content.notes.append(", ".join(pairs))
+        if question.counting_method.is_motion and unsure(question):
+            content.warnings.append(f"{describe_unsure(question)}; check the order of --candidate")
     return fit_to_question(content, question, options)
 
 

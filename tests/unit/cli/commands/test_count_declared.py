@@ -225,7 +225,7 @@ def test_declared_motion_takes_its_meanings_from_the_order(count):
         "Fee\nRaise\nKeep\nRaise\n", "--method motion --candidate Raise --candidate Keep"
     )
     assert out.startswith("Adopted: 2 yes, 1 no")
-    assert "'Raise' means yes, 'Keep' means no" in err
+    assert "'Raise' counts as Yes, 'Keep' counts as No" in err
 
 
 def test_election_file_gives_method_seats_and_rules(count):
