@@ -8,9 +8,11 @@ Rule 3. The store is copied in one transaction. The copy has no derived table, n
         no invitation of an officer, and no trace of a deleted row.
 Rule 4. The file of a meeting or a plain election stays out. The cluster has its content, and a
         meeting's file may name a member who was erased.
+Rule 5. The copy's counts of disclosed codes get its time, since a restore loses what came later.
 """
 
 import json
+import time
 from collections.abc import Collection, Iterator
 from contextlib import suppress
 from pathlib import Path
@@ -40,6 +42,8 @@ def backup_files(folder: Path) -> Iterator[tuple[str, bytes]]:
         if codes := _take_up_codes(copy):
             yield CODES_FILE, codes
         _strip_copy(copy)
+        sql = "UPDATE code_counts SET backup_us = ? WHERE NOT backup_us"  # rule 5
+        copy.query(sql, (time.time_ns() // 1000,))
         if any(copy.query(f"SELECT 1 FROM {table.name} LIMIT 1") for table in TABLES):  # noqa: S608
             yield STORE_FILE, copy.content()
     key_file = folder / KEY_FILE

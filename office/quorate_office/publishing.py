@@ -21,6 +21,7 @@ from quorate_client.validation import from_microseconds
 from quorate_counting.answers import SPOILT, Answer, pack
 from quorate_counting.formats import BallotSet, Candidate, write_abif, write_blt
 from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH, certificate
+from quorate_counting.publishing.code_count import NO_DESK, CodeCount, describe_code_count
 from quorate_counting.publishing.export import write_certificate_page
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sentences import (
@@ -76,6 +77,7 @@ def write_certificate(
     organisation: str = "",
     language: str = SOURCE_LANGUAGE,
     zone: tzinfo | None = UTC,
+    code_count: CodeCount = NO_DESK,
 ) -> bytes:
     """Return a result's certificate as a page to print and sign. Raises ValueError.
 
@@ -84,6 +86,7 @@ def write_certificate(
         organisation: the body that voted. Without it, the certificate has a line to fill in.
         language: one of `quorate_office.i18n.LANGUAGES`.
         zone: the time zone of the dates. None is this machine's.
+        code_count: a hosted desk's count of codes, from `code_count.count_in_folder`.
     """
     if len(organisation) > MAX_ORGANISATION_LENGTH:
         raise ValueError(f"organisation: must be at most {MAX_ORGANISATION_LENGTH} characters")
@@ -91,7 +94,9 @@ def write_certificate(
     def show_time(microseconds: int) -> str:
         return format_time(from_microseconds(microseconds).astimezone(zone), language)
 
-    words = certificate(publication, organisation, show_time, translations(language).gettext)
+    gettext = translations(language).gettext
+    about_codes = describe_code_count(code_count, gettext)
+    words = certificate(publication, organisation, show_time, gettext, about_codes)
     return write_certificate_page(words, language)
 
 

@@ -73,7 +73,7 @@ def ada(tmp_path_factory, chromium):
 def begin_meeting(folder):
     letters, names = open_codes(folder / "letters.csv"), ["Hans Müller", "Eva Strauß", "Jo Lee"]
     terms = MeetingTerms(b"a" * 16, "Owners", ("owners",), max_proxies=2, codes="election")
-    with Client(folder / "cluster") as client, creating(letters, terms):
+    with Client(folder / "cluster") as client, creating(client, letters, terms):
         RollUpdater(client, letters).apply(Plan(new=[Entry(0, it, "owners", 3) for it in names]))
         assert client.put_meeting("agm", terms)
         assert client.begin_meeting("agm")

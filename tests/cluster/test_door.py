@@ -109,7 +109,7 @@ def at_door(ada, name, **rights):
 
 def begin(client, letters, name, codes="election"):
     terms = MeetingTerms(name.encode().ljust(16), name, ("owners",), max_proxies=2, codes=codes)
-    with creating(letters, terms):
+    with creating(client, letters, terms):
         assert client.put_meeting(name, terms)
     assert follow_members(client, letters, client.get_meeting(name)) is None
     assert client.begin_meeting(name)

@@ -154,6 +154,20 @@ def _check_page(election, page, form):
         assert int(voted) == len(election.ballots), f"{form} has {voted} ballots in {election}"
 
 
+def _check_code_count(world, election, certificate):
+    """Check that a certificate has the number of codes that were taken, or says why it has none."""
+    counts = re.findall(r"showed or redirected (\d+) code", certificate)
+    taken = world.taken_codes.get(election.id)
+    if taken is None:
+        assert counts in ([], ["0"]), f"nobody took a code of {election}, and not {counts}"
+    elif "a restore from a backup may have cut" in certificate:
+        assert not counts, f"the certificate of {election} has a number that it doubts"
+        world.log(f"the certificate has no count in {election}")
+    else:
+        assert counts == [str(len(taken))], f"{taken} were taken in {election}, and not {counts}"
+        world.log(f"the certificate counts {len(taken)} in {election}")
+
+
 def check_every_form(world, election):
     """Check a result at the command line, at the voting site and at the desk."""
     installation = world.installation
@@ -163,9 +177,9 @@ def check_every_form(world, election):
     for form, check in command_checks.items():
         printed = installation.run("election", "result", name, f"--format={form}")
         check(election, printed, f"the command's {form}")
-    _check_page(
-        election, installation.run("election", "certificate", name), "the command's certificate"
-    )
+    certificate = installation.run("election", "certificate", name)
+    _check_page(election, certificate, "the command's certificate")
+    _check_code_count(world, election, words_of(certificate))
     for form, check in site_checks.items():
         served = world.read_site(f"/result.{form}?name={name}", election)
         check(election, served.decode(), f"the site's {form}")

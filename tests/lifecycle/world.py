@@ -78,6 +78,7 @@ class World(ExitStack):
         self.mishap = None
         self.backup = None
         self.entries = {}
+        self.taken_codes = {}  # by election id, the members whose letters an officer has printed
         self.lost_keys = set()
         self._definitions = {}
         self.messages = []

@@ -45,8 +45,15 @@ def certificate(
     organisation: str,
     format_time: Callable[[int], str],
     gettext: Translate = untranslated,
+    about_codes: Sequence[str] = (),
 ) -> Certificate:
-    """Return a result's certificate. `format_time` takes microseconds since 1970 UTC."""
+    """Return a result's certificate. `format_time` takes microseconds since 1970 UTC.
+
+    `about_codes` has the sentences of `code_count.describe_code_count`.
+    """
+    facts = list(_list_facts(publication, organisation.strip(), format_time, gettext))
+    if about_codes and not publication.definition.by_hands:
+        facts.append((gettext("Voting codes"), " ".join(about_codes)))
     result_label = gettext("Result hash")
     if publication.recounts:
         result_label = gettext("Result hash, before the review of write-ins")
@@ -58,7 +65,7 @@ def certificate(
     return Certificate(
         heading=gettext("Certificate of result"),
         title=publication.title,
-        facts=list(_list_facts(publication, organisation.strip(), format_time, gettext)),
+        facts=facts,
         sections=sections(publication, gettext),
         hashes=[(label, value) for label, value in hashes if value],
         corrections=describe_corrections(publication, gettext, format_time),

@@ -55,6 +55,14 @@ _LOST = {
         "work; to send or replace one, restore a backup",
         code="lost-electorates",
     ),
+    **dict.fromkeys(
+        ("disclosures", "code_counts"),
+        Message(
+            "the count of the codes that this desk showed or redirected could not be read; "
+            "certificates may give no number",
+            code="lost-code-counts",
+        ),
+    ),
     "mail_password": Message(
         "the mail password or Microsoft sign-in, and the settings for alerts, may be missing; "
         "enter them again",

@@ -23,6 +23,7 @@ from quorate_common.messages import Message
 from quorate_common.sample_members import GROUP
 from quorate_counting.definition import LASTING_CODES, Definition
 from quorate_counting.questions import attachments_of
+from quorate_office.code_count import begin_count
 from quorate_office.election_toml import Table, read_attachment, write_attachments
 from quorate_office.elections.refusals import EndPassedError, Refused
 from quorate_office.paper_tellers import register_paper
@@ -205,6 +206,7 @@ def _announce_with_electorate(
     groups = definition.groups
     kind = definition.codes or LASTING_CODES
     try:
+        begin_count(client, codes, electorate_id, kind)
         head = writing.create(client, codes, electorate_id, groups, kind, progress=progress)
     except LocalError:
         drop_unannounced(client, codes)

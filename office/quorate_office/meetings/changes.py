@@ -73,7 +73,7 @@ def create_meeting(
     name = next(name for name in names if name not in taken)
     terms = with_unit_of(codes, terms)
     check_rules(terms, ())
-    with creating(codes, terms):
+    with creating(client, codes, terms):
         result = client.put_meeting(name, terms, act_id=action_id)
         require(result)
     follow_members(client, codes, client.get_meeting(name))

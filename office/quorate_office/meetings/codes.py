@@ -28,6 +28,7 @@ from quorate_client import (
 )
 from quorate_client.errors import local_error
 from quorate_common.messages import Message
+from quorate_office.code_count import begin_count
 from quorate_office.elections import corrections
 from quorate_office.elections.corrections import NewCode
 from quorate_office.meetings.proxy_requests import follow_meeting
@@ -43,7 +44,7 @@ log = logging.getLogger(__name__)
 
 
 @contextmanager
-def creating(codes: CodeList | None, terms: MeetingTerms) -> Generator[None]:
+def creating(client: Client, codes: CodeList | None, terms: MeetingTerms) -> Generator[None]:
     """Store a new meeting's secret, and delete it if the meeting is refused. Raises LocalError."""
     if not terms.has_electorate:
         yield
@@ -54,6 +55,7 @@ def creating(codes: CodeList | None, terms: MeetingTerms) -> Generator[None]:
             "there, or give --codes"
         )
     make_secret(codes, terms.meeting_id)
+    begin_count(client, codes, terms.meeting_id, terms.codes)
     try:
         yield
     except (MeetingRefused, InvalidRequest):

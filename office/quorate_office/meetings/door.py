@@ -10,6 +10,8 @@ from typing import NamedTuple
 from quorate_client import ActionOutcome, Client, LocalError, Meeting, VoteState
 from quorate_client.errors import local_error
 from quorate_common.messages import Message
+from quorate_counting.publishing.code_count import Way
+from quorate_office.code_count import record_shown
 from quorate_office.letters.mailing import check_against_roll
 from quorate_office.meetings.codes import follow_members, require_entry
 from quorate_office.meetings.guests import add_guest, find_guest, remove_guest
@@ -135,6 +137,7 @@ def show_code(directory: Directory, meeting: Meeting, member: Member) -> Letter:
         raise local_error(text, code="meeting-own-keys", name=member.display_name)
     letter = valid_letter(directory, meeting, member)
     require(directory.client.record_shown_code(meeting.name, member.number))
+    record_shown(directory.client, directory.codes, meeting.name, Way.SCREEN, [letter])
     # The login id may be a mail address, which not every officer may see.
     if "@" in letter.name and not directory.shows_addresses:
         return letter._replace(name="")  # a link works without the login id

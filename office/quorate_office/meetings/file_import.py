@@ -74,7 +74,7 @@ def save_meeting(
         _refuse_shifts(folder, known, drafts)
         _record_rewordings(client, folder, known, drafts, is_correction)
 
-    with creating(codes, terms) if known is None else nullcontext():
+    with creating(client, codes, terms) if known is None else nullcontext():
         changed = change_meeting(client, name, known, terms, drafts)
     if known is not None and written.terms.weighted:
         weighting.keep_rule(client, known)

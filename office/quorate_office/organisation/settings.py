@@ -19,11 +19,14 @@ from zoneinfo import ZoneInfo
 
 import tomli_w
 
+from quorate_client.acting import acting_officer
 from quorate_client.errors import LocalError
 from quorate_client.files.io import read_file, read_toml, write_file
 from quorate_common.files.writing import PUBLIC
 from quorate_common.messages import Message
+from quorate_counting.publishing.code_count import Way
 from quorate_office.accounts.store import AccountStore
+from quorate_office.disclosures import EVERYBODY, record_disclosure
 from quorate_office.i18n import DESK_LANGUAGES, LANGUAGES, SOURCE_LANGUAGE
 from quorate_office.lan import lan_url
 from quorate_office.letters.mailing import LetterElection, Mailing, parse_root_url
@@ -228,6 +231,8 @@ def _save(
                 if is_stale and passwords.get(PASSWORD_FILE_NAME) is not None:
                     passwords.delete(PASSWORD_FILE_NAME)
                     continue  # commit that first (rule 3): the settings' file is not rolled back
+                for way in _redirections(folder, new):
+                    record_disclosure(store, way, EVERYBODY)
                 if logo:
                     settings.put(new.logo, logo)
                 settings.put(FILE_NAME, _to_toml(new))
@@ -240,6 +245,23 @@ def _save(
                     put_sign_in(store, None)
                 new.publish(folder)
                 return new
+
+
+def _redirections(folder: Path, new: Organisation) -> list[Way]:
+    """Return how a hosted desk's new settings send codes elsewhere. A first value does not."""
+    if not acting_officer():
+        return []
+    former = Organisation.load(folder)
+    ways = list[Way]()
+    # Returned mail goes to the sender's address, with its code.
+    former_mailbox = (former.mail.server, former.mail.user, former.mail.sender)
+    if former.mail.server and former_mailbox != (new.mail.server, new.mail.user, new.mail.sender):
+        ways.append(Way.MAIL_ACCOUNT)
+    # A site reads the code in each link that leads to it.
+    former_site = former.with_hosted_site(folder).site.rstrip("/")
+    if former_site and former_site != new.with_hosted_site(folder).site.rstrip("/"):
+        ways.append(Way.SITE)
+    return ways
 
 
 def _to_toml(organisation: Organisation) -> bytes:

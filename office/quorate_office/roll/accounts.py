@@ -16,7 +16,9 @@ from quorate_common.messages import Message
 from quorate_counting.display import quoted
 from quorate_counting.formats.model import excerpt
 from quorate_counting.formats.table import SPREADSHEET_ERROR, Row, heading_key
+from quorate_counting.publishing.code_count import Way
 from quorate_counting.vocabulary import ExactHeadings, ExactWords, in_order
+from quorate_office.disclosures import record_disclosure
 from quorate_office.roll.columns import ACCOUNT, Columns, find_column
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.findings import Finding, note
@@ -112,12 +114,23 @@ def set_account(codes: CodeList, login: str, account: str) -> None:
         rows = codes.store.query(sql, (login, codes.rows.name))
         before = Stored(*rows[0]) if rows else Stored()
         if account != before.account:
+            record_new_accounts(codes, {login: account})
             # After several corrections, the member list still has the first account.
             save_accounts(codes, [(login, Stored(account, before.replaced or before.account))])
 
 
+def record_new_accounts(codes: CodeList, accounts: Mapping[str, str]) -> None:
+    """Record a disclosure for each listed member who is about to get another account."""
+    redirected = [
+        letter.number
+        for login, letter in codes.get_all(accounts).items()
+        if account_key(accounts[login]) not in {"", account_key(account_of(codes, login))}
+    ]
+    record_disclosure(codes.store, Way.ACCOUNT, redirected)
+
+
 def save_accounts(codes: CodeList, accounts: Iterable[tuple[str, Stored]]) -> None:
-    """Store pairs of a login id and its account."""
+    """Store pairs of a login id and its account, after `record_new_accounts`."""
     rows = (
         (codes.rows.name, login, account, replaced, account_key(account))
         for login, (account, replaced) in accounts

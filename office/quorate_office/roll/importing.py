@@ -25,7 +25,13 @@ from quorate_counting.formats.model import listing
 from quorate_counting.formats.readings import Reading
 from quorate_counting.shares import WeightUnit
 from quorate_office.roll import intents
-from quorate_office.roll.accounts import Stored, comparable_accounts, save_accounts, stored_accounts
+from quorate_office.roll.accounts import (
+    Stored,
+    comparable_accounts,
+    record_new_accounts,
+    save_accounts,
+    stored_accounts,
+)
 from quorate_office.roll.apply import (
     RollUpdater,
     open_elections,
@@ -520,6 +526,7 @@ def _prepare_store(codes: CodeList, preview: Preview, recoded: Sequence[Voter]) 
         mark_import(codes, is_unfinished=True)
     preview.settings.save(codes)
     _note_exposed(codes, preview.plan, recoded)
+    record_new_accounts(codes, preview.plan.accounts)  # now, while new members are not listed yet
     preview.shares._replace(is_changing=preview.changes_unit).save(codes)
 
 

@@ -341,6 +341,7 @@ def _save_edit(client: Client, codes: CodeList, voter: Voter, after: Member) -> 
         # An intent is matched with the roll by its number, which an outdated entry does not have.
         intended = [letter for letter in new_letters if letter.number == voter.number]
         rows.intend(Intent.EDIT, intended)
+        rows.record_new_addresses(intended)  # a job without an officer may finish the intent
         if old_letter is not None:
             record_corrections(rows, old_letter, new_letters[0])
 

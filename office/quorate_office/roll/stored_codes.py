@@ -13,14 +13,18 @@ import json
 import logging
 import sqlite3
 import sys
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from enum import StrEnum, auto
 from hashlib import sha256
 from pathlib import Path
 from typing import NamedTuple
 
+from quorate_client.acting import acting_officer
 from quorate_client.files.io import read_error, read_file_or_pipe, writing
+from quorate_common import sample_members
 from quorate_common.files.writing import AtomicFile
+from quorate_counting.publishing.code_count import Way
+from quorate_office.disclosures import record_disclosure
 from quorate_office.roll.codes_file import ALL_COLUMNS, COLUMNS, Letter, format_codes, parse_codes
 from quorate_office.roll.csv_table import MAX_BYTES
 from quorate_office.store.database import Store
@@ -124,12 +128,26 @@ class StoredCodes:
             SELECT 1 FROM erased_numbers WHERE list = ?1 AND is_listed LIMIT 1 OFFSET ?2"""
         return bool(self.store.query(sql, (self.name, more_than)))
 
-    def change(self, letters: Iterable[Letter], drop: Iterable[str] = ()) -> None:
+    def change(self, letters: Collection[Letter], drop: Iterable[str] = ()) -> None:
         """Add or replace entries, and delete others by login id."""
         with self.store.transaction() as database:
             status = self.status
+            self.record_new_addresses(letters)
             self._put(database, letters, drop, status.revision + 1)
             self._set_status(status._replace(revision=status.revision + 1))
+
+    def record_new_addresses(self, letters: Collection[Letter]) -> None:
+        """Record a disclosure for each listed member who is about to get another address."""
+        if not acting_officer():  # nothing would be recorded, so a long list need not be read
+            return
+        before = self.get_all(letter.name for letter in letters)
+        redirected = [
+            letter.number
+            for letter in letters
+            if letter.email.lower() not in {"", before.get(letter.name, letter).email.lower()}
+            and letter.group != sample_members.GROUP
+        ]
+        record_disclosure(self.store, Way.ADDRESS, redirected)
 
     def intend(self, kind: Intent, letters: Iterable[Letter], *, may_arrive: bool = True) -> None:
         """Store intents. Without `may_arrive`, no batch is under way for them."""

@@ -26,6 +26,7 @@ from quorate_client import (
 from quorate_client.errors import local_error
 from quorate_client.sealed.definition import ClusterFacts, VoterCounts, build_definition
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES
+from quorate_office.code_count import begin_count
 from quorate_office.lan import require_https
 from quorate_office.roll import intents
 from quorate_office.roll.directory import Directory
@@ -426,6 +427,7 @@ def _write_electorate(
     with intents.changing(client, codes):
         candidates = rules.candidates(client, codes)
         make_secret(codes, draft.election_id)
+        begin_count(client, codes, draft.election_id, rules.kind)
         definition = client.define_sealed(
             written,
             draft.election_id,

@@ -12,6 +12,8 @@ from typing import NamedTuple
 from quorate_client import Client, NotFound
 from quorate_client.errors import local_error
 from quorate_counting.display import quoted
+from quorate_counting.publishing.code_count import Way
+from quorate_office.disclosures import record_disclosure
 from quorate_office.roll.accounts import logins_with
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
@@ -177,7 +179,8 @@ def link_attempt(client: Client, codes: CodeList, attempt_id: str, login: str) -
     Returns what became of the codes that those pins had access to. Raises NotFound.
     """
     attempt = get_attempt(codes, attempt_id)
-    if codes.get(login) is None and Directory(client, codes).get(login) is None:
+    member = codes.get(login) or Directory(client, codes).get(login)
+    if member is None:
         raise NotFound(f"the member list has no {quoted(login)}")
     identity = Identity(attempt.issuer, attempt.subject, (attempt.account,))
     account_pin = pins.pin_of_subject(codes, attempt.issuer, attempt.subject)
@@ -191,6 +194,7 @@ def link_attempt(client: Client, codes: CodeList, attempt_id: str, login: str) -
             if not pins.put_pin(codes, identity, login, lasting=False, by_officer=True):
                 problem = "somebody has just signed in as this member; look again, and repeat this"
                 raise local_error(problem, code="sign-in-pin-changed")
+            record_disclosure(codes.store, Way.ACCOUNT, [member.number])
             database.execute("DELETE FROM sign_in_attempts WHERE id = ?", (attempt_id,))
 
     retrying(link)

@@ -18,6 +18,8 @@ from quorate_client import LocalError
 from quorate_client.errors import local_error
 from quorate_common.address import address_problem, format_address, is_local_url
 from quorate_common.messages import Message
+from quorate_counting.publishing.code_count import Way
+from quorate_office.disclosures import EVERYBODY, record_disclosure
 from quorate_office.organisation.mail_account import SettingError, check_line
 from quorate_office.organisation.settings import Organisation, change_settings
 from quorate_office.store.database import Store
@@ -152,6 +154,7 @@ def save_provider(folder: Path, provider: Provider) -> Provider:
         with Store(folder) as store, store.transaction() as database:
             secret = typed.client_secret
             key = Fernet.generate_key().decode()
+            old = None
             with suppress(LocalError):  # damaged settings are replaced
                 old = read_settings(store)
                 if old and _client_of(old.provider) == _client_of(typed):
@@ -159,6 +162,8 @@ def save_provider(folder: Path, provider: Provider) -> Provider:
                     key = old.key
             if not secret:
                 raise _missing("client_secret")
+            if old is None or _trust_in(old.provider) != _trust_in(typed):
+                record_disclosure(store, Way.PROVIDER, EVERYBODY)
             new = Settings(replace(typed, client_secret=secret), key)
             Documents(store, MAIL_PASSWORD).put(SIGN_IN, _CODEC.dump_json(new))
             database.execute("DELETE FROM sign_in_tests")
@@ -196,6 +201,11 @@ def is_safe_url(url: str, *, may_be_local: bool = True) -> bool:
 
 def _client_of(provider: Provider) -> tuple[Kind, str, str]:
     return provider.kind, provider.base, provider.client_id
+
+
+def _trust_in(provider: Provider) -> Provider:
+    """Return only those settings that decide who can sign in as a member."""
+    return replace(provider, name="", client_secret="", fresh_login=True)
 
 
 def _validate(typed: Provider) -> Provider:

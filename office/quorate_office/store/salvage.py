@@ -20,7 +20,15 @@ from quorate_office.store import damaged_file, database
 from quorate_office.store.damaged_file import Row
 from quorate_office.store.database import STORE_FILE, Store
 from quorate_office.store.replication.office_key import KEY_FILE, Head
-from quorate_office.store.schema import MIGRATIONS, TABLES, create_tables, mail, members, replica
+from quorate_office.store.schema import (
+    MIGRATIONS,
+    TABLES,
+    create_tables,
+    electorates,
+    mail,
+    members,
+    replica,
+)
 from quorate_office.store.schema.table import Holds, Table
 
 _HANDED_OVER = "state NOT IN ('waiting', 'deferred', 'no_address')"
@@ -80,6 +88,8 @@ def salvage(folder: Path) -> None:
         create_tables(new)
         lost = _copy_rows(damaged_file.read_pages(path), new)
         _fall_back_on_files(new, folder, {loss.subject for loss in lost})
+        if Loss(electorates.DISCLOSURES.name) in lost:  # no count is better than one too low
+            new.execute("DELETE FROM code_counts")
         if (folder / KEY_FILE).exists():  # the cluster has all that matters, and replaces the rest
             new.execute("INSERT OR IGNORE INTO office_head VALUES (1, ?, true)", (Head().written,))
             lost = []

@@ -12,6 +12,7 @@ from quorate_cli.output import console
 from quorate_cli.output.results import require_available
 from quorate_client.files.io import write_file
 from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH
+from quorate_office.code_count import count_in_folder
 from quorate_office.publishing import fetch_publication, with_tellers, write_certificate
 
 
@@ -58,6 +59,7 @@ def certificate(  # noqa: PLR0913 - one argument per option
 
     It has the dates, the electorate, the turnout, each question's rules and result, the hashes and
     lines for signatures. In the folder where paper ballots were counted, it names the tellers.
+    In a hosted desk's folder, it says how many codes that desk showed or redirected.
     Open the file in a browser to print it or to save it as a PDF.
 
     Example: quorate election certificate agm --organisation "Hill Rowing Club" --output agm.html
@@ -70,11 +72,13 @@ def certificate(  # noqa: PLR0913 - one argument per option
         require_available(results)
         publication = fetch_publication(client, name, results, language=language_tag)
         publication = with_tellers(client, Path(), publication)
+        code_count = count_in_folder(client, Path(), name)
     page = write_certificate(
         publication,
         organisation=organisation,
         language=language_tag,
         zone=None if zone is None else ZoneInfo(zone),
+        code_count=code_count,
     )
     if to is None:
         console.print_bytes(page)

@@ -39,4 +39,31 @@ MISDIRECTED = Table(
 NOTE_MISDIRECTED = """INSERT INTO misdirected VALUES (?, ?, ?) ON CONFLICT DO UPDATE
     SET key_pairs = excluded.key_pairs WHERE excluded.key_pairs > key_pairs"""
 
-TABLES = (ELECTORATES, MISDIRECTED)
+DISCLOSURES = Table(
+    "disclosures",
+    Holds.PERSONAL,
+    """
+    CREATE TABLE disclosures (  -- see `disclosures`
+        id BLOB PRIMARY KEY, electorate BLOB NOT NULL, way TEXT NOT NULL, officer TEXT NOT NULL,
+        members TEXT NOT NULL,  -- JSON: their roll numbers, or null for everybody
+        at_us INTEGER NOT NULL
+    );
+    """,
+    key=("id",),
+)
+"""The codes that a hosted desk has shown or redirected. It has no `person`: a count never falls."""
+
+CODE_COUNTS = Table(
+    "code_counts",
+    Holds.PLAIN,
+    """
+    CREATE TABLE code_counts (
+        electorate BLOB PRIMARY KEY, cluster TEXT NOT NULL, began_us INTEGER NOT NULL,
+        backup_us INTEGER NOT NULL  -- in a backup, when that was made; otherwise 0
+    );
+    """,
+    key=("electorate",),
+)
+"""The electorates whose disclosures were recorded from their beginning."""
+
+TABLES = (ELECTORATES, MISDIRECTED, DISCLOSURES, CODE_COUNTS)

@@ -120,7 +120,7 @@ def test_draft_is_refused_before_the_data_format_that_it_needs(draft, needed):
 def test_meeting_with_its_own_codes_is_not_created_without_the_member_list():
     with (
         pytest.raises(LocalError, match="needs the member list's folder"),
-        creating(None, OWN_LIST),
+        creating(None, None, OWN_LIST),
     ):
         pass
 

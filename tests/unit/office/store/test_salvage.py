@@ -58,6 +58,21 @@ def repaired(path):
     return lost
 
 
+def test_a_repair_that_loses_disclosures_ends_the_counts_of_codes(tmp_path):
+    with Store(tmp_path) as store:
+        store.query("INSERT INTO code_counts VALUES (x'01', 'cluster', 1, 0)")
+        store.query("INSERT INTO disclosures VALUES (x'02', x'01', 'letters', 'Ada', '[7]', 1)")
+        [(page,)] = store.query("SELECT rootpage FROM sqlite_master WHERE name = 'disclosures'")
+        [(page_size,)] = store.query("PRAGMA page_size")
+    with (tmp_path / STORE_FILE).open("r+b") as file:
+        file.seek((page - 1) * page_size)
+        file.write(bytes(page_size))
+    salvage(tmp_path)
+    assert list(losses(tmp_path).values()) == [[Loss("disclosures")]]
+    with Store(tmp_path) as store:
+        assert store.query("SELECT * FROM code_counts") == []
+
+
 def test_a_sound_store_is_left_alone(path):
     salvage(path.parent)
     assert not losses(path.parent)

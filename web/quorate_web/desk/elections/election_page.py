@@ -32,6 +32,7 @@ from quorate_office.roll.directory import Member
 from quorate_office.roll.shares.units import weight_unit
 from quorate_office.sealed.election_key import ElectionKey
 from quorate_proto.signing.encoding import to_base64
+from quorate_web.desk.elections.code_count import CodeCountCard, code_count_card
 from quorate_web.desk.elections.election_form import usual_end
 from quorate_web.desk.elections.progress import progress_page
 from quorate_web.desk.elections.relay_state import progress_of, relay_of, trustee_page_hash
@@ -94,6 +95,7 @@ class ElectionPage(Page):
     """The sign-ins that wait for an officer."""
     affected: restores.Affected | None
     """Set if a restore may have lost ballots."""
+    code_count: CodeCountCard | None
 
     # The form that was just sent
     done: str
@@ -186,6 +188,7 @@ async def _show(
         public_link=public_link(ctx.desk, name, election.groups) if has_public_link else None,
         attempts=await count_attempts(ctx),
         affected=await _affected_by_restore(ctx, status),
+        code_count=await _code_count(ctx, details),
         done=ctx.query("done"),
         error=None if isinstance(error, FieldError) else error,
         errors=[error] if isinstance(error, FieldError) else [],
@@ -241,6 +244,15 @@ async def _affected_by_restore(
     if not election.HasField("restore") or election.meeting:
         return None
     return await ctx.desk.run(lambda client: restores.describe(client, ctx.desk.folder, election))
+
+
+async def _code_count(ctx: DeskContext, details: ElectionDetails) -> CodeCountCard | None:
+    if details.definition.by_hands:
+        return None
+    try:
+        return await code_count_card(ctx, details.election.name)
+    except LocalError:  # other pages report a damaged store, and the certificate is refused
+        return None
 
 
 async def _chart(ctx: DeskContext, status: ElectionStatus) -> TurnoutChart | None:

@@ -9,9 +9,11 @@ from starlette.responses import Response
 from quorate_client.validation import from_microseconds
 from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH, Certificate
 from quorate_counting.publishing.certificate import certificate as word_certificate
+from quorate_counting.publishing.code_count import describe_code_count
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sections import Section, sections
 from quorate_office.publishing import find_publication, with_tellers
+from quorate_web.desk.elections.code_count import read_disclosed
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.page import Page
 from quorate_web.server.request import redirect
@@ -70,9 +72,11 @@ async def certificate(ctx: DeskContext) -> Response:
         return localizer.format_timestamp(from_microseconds(microseconds))
 
     gettext = localizer.catalogue.gettext
+    disclosed = await read_disclosed(ctx, name)
+    about_codes = describe_code_count(disclosed.count, gettext)
     page = CertificatePage(
         name=name,
-        certificate=word_certificate(with_names, organisation, format_time, gettext),
+        certificate=word_certificate(with_names, organisation, format_time, gettext, about_codes),
         written_in=localizer.language,
         organisation=organisation,
     )

@@ -19,7 +19,9 @@ from zoneinfo import ZoneInfo
 from starlette.responses import FileResponse, Response, StreamingResponse
 
 from quorate_client import LocalError, NotFound
+from quorate_counting.publishing.code_count import Way
 from quorate_office.accounts.model import EventKind
+from quorate_office.code_count import record_all_shown, record_shown
 from quorate_office.elections import practice
 from quorate_office.i18n import LANGUAGES
 from quorate_office.letters.mailing import PAPERS
@@ -220,6 +222,8 @@ async def printable(ctx: DeskContext) -> Response:
     file = ctx.desk.folder / folder_name / PAGES_FILE
     if not _FOLDER_NAME.fullmatch(folder_name) or not file.is_file():
         raise NotFound("the letters were deleted")
+    # A hosted desk writes no such folder, so it cannot tell whose codes are in it.
+    await asyncio.to_thread(record_all_shown, ctx.desk.folder, Way.LETTERS)
     await record(ctx, EventKind.CODES_DOWNLOADED, ctx.officer)
     await _note_as_printed(ctx, ctx.officer_state.of(_UnopenedLetters).pop(folder_name, None))
     return FileResponse(file, headers=headers)
@@ -247,7 +251,12 @@ def _show_forgotten(ctx: DeskContext) -> Response:
 
 async def _prepare_download(ctx: DeskContext, batch: str) -> Letters:
     """Make a batch's letters again, and record that the officer gets them."""
-    prepared = await _prepare(ctx.desk, Form(ctx.officer_state.letter_forms[batch]))
+    desk = ctx.desk
+    form = Form(ctx.officer_state.letter_forms[batch])
+    prepared = await _prepare(desk, form)
+    name = form.value("election")
+    recipients = prepared.recipients.letters
+    await desk.run(lambda client: record_shown(client, desk.codes(), name, Way.LETTERS, recipients))
     await record(ctx, EventKind.CODES_DOWNLOADED, ctx.officer)
     await _note_as_printed(ctx, prepared.printed)
     return prepared

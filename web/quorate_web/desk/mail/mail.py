@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from starlette.responses import Response
 
 from quorate_client import ElectionState, LocalError
+from quorate_office.code_count import record_practice_shown
 from quorate_office.elections import practice
 from quorate_office.jobs.mail import Run
 from quorate_office.jobs.mail_status import MailState, MailStatus, read_mail_status
@@ -458,6 +459,10 @@ async def outbox(ctx: DeskContext) -> Response:
     if not topic.is_practice:
         return topic.redirect()
     mails = await asyncio.to_thread(topic.mailer.outbox(topic.election.name).mails)
+    if mails:
+        await ctx.desk.run(
+            lambda client: record_practice_shown(client, ctx.desk.codes(), topic.election.name)
+        )
     by_number = {str(number): message for number, message in enumerate(mails, 1)}
     chosen_number = ctx.query("mail")
     if chosen_number not in by_number:

@@ -6,7 +6,9 @@ from dataclasses import dataclass
 
 from starlette.responses import Response
 
+from quorate_counting.publishing.code_count import Way
 from quorate_office import sharing
+from quorate_office.code_count import record_all_shown
 from quorate_office.jobs.mail_status import MailState, read_saved_mail
 from quorate_web.desk.hosting.guides import installation_of
 from quorate_web.desk.request import DeskContext, confirmed, desk_page, offline_page
@@ -69,6 +71,7 @@ async def handover(ctx: DeskContext) -> Response:
     content = await asyncio.to_thread(sharing.handover, ctx.desk.folder)
     if ctx.desk.hosted:
         await ctx.request.app.state.confirm_handover(ctx)
+        await asyncio.to_thread(record_all_shown, ctx.desk.folder, Way.OFFICE_KEY)
     headers = {"Content-Disposition": f'attachment; filename="{HANDOVER_FILE}"'}
     return Response(content, media_type="application/octet-stream", headers=headers)
 

@@ -9,6 +9,7 @@ from starlette.responses import Response
 from quorate_client import ElectionDetails, GetResultsOutcome, Results, SealedElection
 from quorate_client.validation import from_microseconds
 from quorate_counting.publishing.certificate import Certificate, certificate
+from quorate_counting.publishing.code_count import NO_DESK, describe_code_count
 from quorate_counting.publishing.export import write_csv, write_json, write_page
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sections import Section, sections
@@ -119,6 +120,7 @@ async def site_certificate(ctx: RequestContext) -> Response:
         organisation if is_named else "",
         lambda microseconds: localizer.format_timestamp(from_microseconds(microseconds)),
         localizer.catalogue.gettext,
+        describe_code_count(NO_DESK, localizer.catalogue.gettext),
     )
     return ctx.render_page(CertificatePage(certificate=content, name=name))
 

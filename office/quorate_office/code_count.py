@@ -1,0 +1,233 @@
+"""Counts, for one election, the codes that a hosted desk showed or redirected.
+
+Rule 1. There is a number only if it is complete: the desk has counted since before the election's
+        codes existed, and no restore or repair may have lost a row of `disclosures.py`.
+Rule 2. A redirection counts from LOOK_BACK_DAYS before the announcement until voting ends.
+Rule 3. A member counts once, and is left out only if they are known to have no code here.
+Rule 4. Nothing here reads who has voted.
+"""
+
+import json
+import time
+from collections import defaultdict
+from collections.abc import Collection, Iterable, Sequence
+from pathlib import Path
+from typing import NamedTuple
+
+from quorate_client import Client, NotFound, QuorateError
+from quorate_client.acting import acting_officer
+from quorate_client.sealed.definition import added_voters
+from quorate_counting.definition import ELECTION_CODES
+from quorate_counting.publishing.code_count import NO_DESK, CodeCount, NoCount, Recipient, Way
+from quorate_office.accounts.store import AccountStore
+from quorate_office.disclosures import ANY_ELECTION, EVERYBODY, LASTING, record_disclosure
+from quorate_office.paper_tellers import cluster_id
+from quorate_office.roll.credentials import CodeList, Letter
+from quorate_office.roll.electorates.announced import Electorate
+from quorate_office.roll.roll_copy import in_pages
+from quorate_office.store.database import Store
+from quorate_office.store.locks import retrying
+from quorate_proto.signing.electorate import OWN_KEYS
+from quorate_proto.v1.election_pb2 import Election
+
+LOOK_BACK_DAYS = 90
+MAX_NAMES = 200
+_DAY_US = 86_400 * 1_000_000
+
+
+class Disclosed(NamedTuple):
+    """An election's count, with the members' names for officers. No certificate has those.
+
+    `names` has the first MAX_NAMES of each recipient's members, and none if that is everybody.
+    """
+
+    count: CodeCount
+    names: dict[Recipient, list[str]]
+
+
+class _Start(NamedTuple):
+    """A row of `code_counts`."""
+
+    cluster: str
+    began_us: int
+    backup_us: int
+
+
+class _Row(NamedTuple):
+    way: Way
+    officer: str
+    numbers: list[int] | None
+    is_redirection: bool
+
+
+def begin_count(client: Client, codes: CodeList, electorate_id: bytes, kind: str) -> None:
+    """Note that a new electorate's codes are counted, if this is a hosted desk's folder."""
+    if kind != ELECTION_CODES or not _is_hosted(codes.path.parent):
+        return
+    row = (electorate_id, cluster_id(client), time.time_ns() // 1000)
+    sql = "INSERT OR IGNORE INTO code_counts VALUES (?, ?, ?, 0)"
+    retrying(lambda: codes.store.query(sql, row))
+
+
+def _is_hosted(folder: Path) -> bool:
+    if acting_officer():
+        return True
+    try:  # a command on the desk's server can announce too
+        return bool(AccountStore(folder).current().officers)
+    except QuorateError:
+        return False
+
+
+def record_shown(
+    client: Client, codes: CodeList, name: str, way: Way, letters: Iterable[Letter]
+) -> None:
+    """Record that the officer gets these codes. Without an election's `name`, they are lasting."""
+    if not acting_officer():
+        return
+    with_code = [letter for letter in letters if letter.code]
+    # An election's letter has its entry's number. A guest has no other.
+    listed = codes.get_all([letter.name for letter in with_code])
+    numbers = {listed.get(letter.name, letter).number for letter in with_code}
+    record_disclosure(codes.store, way, numbers, _electorate_id(client, codes, name))
+
+
+def record_practice_shown(client: Client, codes: CodeList, name: str) -> None:
+    """Record that the officer reads a practice's mail, which has every sample member's code."""
+    if acting_officer():
+        record_disclosure(codes.store, Way.SCREEN, EVERYBODY, _electorate_id(client, codes, name))
+
+
+def record_all_shown(folder: Path, way: Way) -> None:
+    """Record that the officer gets the codes of every election."""
+    if acting_officer():
+        with Store(folder) as store:
+            record_disclosure(store, way, EVERYBODY)
+
+
+def _electorate_id(client: Client, codes: CodeList, name: str) -> bytes:
+    electorate = Electorate.of(client, codes, name) if name else None
+    return electorate.id if electorate else LASTING
+
+
+def count_at_desk(client: Client, folder: Path, name: str, *, is_hosted: bool) -> Disclosed:
+    """Return what a desk says of an election's codes. Raises NotFound and LocalError."""
+    if not is_hosted:
+        return Disclosed(CodeCount(total=NoCount.OWN_COMPUTER), {})
+    election = client.get_election(name, as_officer=True)
+    with Store(folder, create=False) as store:
+        if start := _start_of(store, election):
+            return _count(client, store, election, start)
+    reason = NoCount.LASTING_CODES if _has_lasting_codes(client, election) else NoCount.NOT_KEPT
+    return Disclosed(CodeCount(total=reason), {})
+
+
+def _has_lasting_codes(client: Client, election: Election) -> bool:
+    if not election.electorate:
+        return True
+    if election.HasField("delete_time"):  # its definition may be gone
+        return False
+    if election.meeting:
+        return client.get_meeting(election.meeting).terms.codes != ELECTION_CODES
+    return client.get_election_details(election.name).definition.codes != ELECTION_CODES
+
+
+def count_in_folder(client: Client, folder: Path, name: str) -> CodeCount:
+    """Return what a command can say: a hosted desk's count, if an officer runs it in its folder."""
+    try:
+        with Store(folder, create=False) as store:
+            if not store.query("SELECT 1 FROM code_counts LIMIT 1"):
+                return NO_DESK
+            election = client.get_election(name, as_officer=True)
+            start = _start_of(store, election)
+            return _count(client, store, election, start).count if start else NO_DESK
+    except QuorateError:  # anybody may make a certificate, in any folder
+        return NO_DESK
+
+
+def _start_of(store: Store, election: Election) -> _Start | None:
+    sql = "SELECT cluster, began_us, backup_us FROM code_counts WHERE electorate = ?"
+    rows = store.query(sql, (election.electorate,))
+    return _Start(*rows[0]) if rows else None
+
+
+def _count(client: Client, store: Store, election: Election, start: _Start) -> Disclosed:
+    if _may_be_cut_short(client, election, start):
+        return Disclosed(CodeCount(total=NoCount.RESTORED, is_hosted=True), {})
+    rows = _read_rows(store, election, start)
+    redirected = {number for row in rows if row.is_redirection for number in row.numbers or ()}
+    outsiders = _outsiders(client, store, election, redirected)
+
+    numbers_of = defaultdict[tuple[Way, str], set[int]](set)
+    have_all = set[tuple[Way, str]]()
+    for way, officer, numbers, is_redirection in rows:
+        if numbers is None:
+            have_all.add((way, officer))
+        numbers_of[way, officer] |= set(numbers or ()) - (outsiders if is_redirection else set())
+    total = len(set[int]().union(*numbers_of.values()))
+    if have_all:
+        total = max(total, election.turnout.eligible)
+
+    names = dict[Recipient, list[str]]()
+    for (way, officer), members in numbers_of.items():
+        if (way, officer) in have_all:
+            names[Recipient(way, officer, total)] = []
+        elif members:
+            names[Recipient(way, officer, len(members))] = _names_of(store, members)
+    return Disclosed(CodeCount(total=total, recipients=tuple(names), is_hosted=True), names)
+
+
+def _may_be_cut_short(client: Client, election: Election, start: _Start) -> bool:
+    """Return whether the store or the cluster is from a backup made before voting had ended."""
+    if 0 < start.backup_us < election.end_time.ToMicroseconds():
+        return True
+    if election.HasField("restore"):
+        return True
+    # A restore does not mark a vote that opens after it, though its codes may be older.
+    may_open_later = election.meeting or (election.HasField("open_time") and not election.sealed)
+    return bool(may_open_later) and cluster_id(client) != start.cluster
+
+
+def _read_rows(store: Store, election: Election, start: _Start) -> list[_Row]:
+    """Return the disclosures that concern an election, oldest first (rule 2)."""
+    sql = """SELECT way, officer, members, electorate = :any FROM disclosures
+        WHERE (electorate = :any AND at_us BETWEEN :since AND :end)
+            OR (electorate = :own AND (at_us <= :end OR NOT :has_later_votes))
+        ORDER BY at_us"""
+    values = {
+        "any": ANY_ELECTION,
+        "own": election.electorate,
+        "since": start.began_us - LOOK_BACK_DAYS * _DAY_US,
+        "end": election.end_time.ToMicroseconds(),
+        "has_later_votes": bool(election.meeting),  # which share its codes
+    }
+    return [
+        _Row(Way(way), officer, json.loads(members), bool(is_redirection))
+        for way, officer, members, is_redirection in store.query(sql, values)
+    ]
+
+
+def _outsiders(client: Client, store: Store, election: Election, numbers: set[int]) -> set[int]:
+    """Return those of these members who are known to have no code in an election (rule 3)."""
+    if not numbers or election.HasField("delete_time"):
+        return set()
+    try:
+        if election.meeting:  # its entries have the roll's numbers, and can be removed again
+            entries = added_voters(client.get_roll_log(electorate=election.electorate))
+            return numbers - {number for number, (kind, _) in entries.items() if kind != OWN_KEYS}
+        sql = "SELECT number, login FROM codes WHERE number IN (SELECT value FROM json_each(?))"
+        logins = dict[int, str](store.query(sql, (json.dumps(list(numbers)),)))
+        voters = set[str]()
+        for names in in_pages(sorted(set(logins.values()))):
+            page = client.list_entries(election.electorate, names=names)
+            voters.update(entry.name for entry in page if entry.group != OWN_KEYS)
+    except NotFound:  # the ballots were deleted just now
+        return set()
+    return {number for number, login in logins.items() if login not in voters}
+
+
+def _names_of(store: Store, numbers: Collection[int]) -> list[str]:
+    """Return the first names of these members, by the alphabet. Guests and the erased have none."""
+    sql = """SELECT DISTINCT iif(shown_as = '', login, shown_as), number FROM codes
+        WHERE number IN (SELECT value FROM json_each(?)) ORDER BY 1 LIMIT ?"""
+    rows: Sequence[tuple[str, int]] = store.query(sql, (json.dumps(list(numbers)), MAX_NAMES))
+    return [name for name, _ in rows]
