@@ -25,6 +25,7 @@ _HEADING = Headings(
     "<import.name>|<import.first_name>|<import.last_name>|<import.group>|<import.weight>"
     "|<import.email>|<import.member_number>|<member_headings.name>|<member_headings.first_name>"
     "|<member_headings.last_name>|<member_headings.group>|<member_headings.email>"
+    "|<status_headings.status>"
 )
 _ALSO_VALUE = Headings("<import.name_or_number>|<import.also_values>")
 _HEADING_WORD = Headings("<import.own_address>")

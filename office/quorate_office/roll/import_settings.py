@@ -16,6 +16,7 @@ from types import MappingProxyType
 from typing import NamedTuple
 
 from quorate_counting.formats.table import Row, fold
+from quorate_counting.formats.text import clean, trim
 from quorate_office.roll.columns import ACCOUNT, find_column
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_import import ListOptions
@@ -128,11 +129,16 @@ def earlier_settings(codes: CodeList) -> list[ImportSettings]:
         ImportSettings(
             headings=json.loads(headings),
             named=json.loads(named),
-            filters=[Filter(*values) for values in json.loads(filters)],
+            filters=[_stored_filter(*values) for values in json.loads(filters)],
             seen=json.loads(hashes or "{}"),
         )
         for headings, named, filters, hashes in codes.store.query(sql, (codes.rows.name,))
     ]
+
+
+def _stored_filter(column: str, value: str, negated: bool) -> Filter:  # noqa: FBT001 - JSON's order
+    """Return a filter. Earlier releases have stored cells with their invisible marks."""
+    return Filter(column, trim(clean(value)), negated)
 
 
 def is_familiar(codes: CodeList, overview: ListOverview) -> bool:

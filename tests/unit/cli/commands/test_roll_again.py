@@ -13,6 +13,8 @@ from quorate_client import NotDone
 from quorate_office.erasure.stores import StoredPeople
 from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.eligibility import Filter
+from quorate_office.roll.import_settings import ImportSettings
 
 FILE = Path("letters.csv")
 FIRST = "Who,Paid\nAl,yes\nBo,yes\nCy,no\nDi,yes\n"
@@ -181,3 +183,12 @@ def test_member_whose_number_was_stored_with_a_mark_keeps_their_code(terminal, m
     assert "only in part" not in imported(terminal, listed)
     [after] = CodeList(FILE)
     assert (after.member_number, after.email, after.code) == ("7", "ann@example.org", before.code)
+
+
+def test_filter_with_a_mark_still_leaves_its_members_out(terminal):
+    listed = "Name,Status\nAl,in\nBo,out\u200e\n"
+    imported(terminal, listed, "--where", "Status!=out\u200e")
+    stored = ImportSettings(["Name", "Status"], {}, [Filter("Status", "out\u200e", negated=True)])
+    stored.save(CodeList(FILE))
+    imported(terminal, listed, "--reuse")
+    assert voters(terminal) == ["Al"]
