@@ -23,8 +23,8 @@ from typing import Literal, NamedTuple
 from quorate_counting.answer_words import meaning_of
 from quorate_counting.formats.model import MAX_CANDIDATES
 from quorate_counting.formats.table import fold, plain_digits
-from quorate_counting.naming import contains_digits
-from quorate_counting.questions import YES_NO_GRADES, Question
+from quorate_counting.naming import contains_digits, find_grade
+from quorate_counting.questions import Question
 from quorate_counting.vocabulary import FIRST_LANGUAGES, Words, position_in
 
 # A list `..._or_name` has words that are also names, as Blanc and Nulla are.
@@ -123,8 +123,6 @@ class CellReader(dict[str, Marks | None]):
         self.question = question
         self.zero = zero
         self._grades = {fold(grade): number for number, grade in enumerate(question.grades)}
-        if question.counting_method.yes_or_no and question.grades:
-            self._grades |= {word.lower(): number for number, word in enumerate(YES_NO_GRADES)}
 
     def __missing__(self, cell: str) -> Marks | None:
         marks = self._parse(cell)
@@ -183,6 +181,8 @@ class CellReader(dict[str, Marks | None]):
             return self.question.grades.index(cell)
         if text in self._grades:
             return self._grades[text]
+        if self.question.counting_method.yes_or_no:
+            return find_grade(self.question, text)
         return self._grades.get(meaning_of(text).lower())
 
     def _parse_score(self, text: str) -> Marks | None:

@@ -4,6 +4,7 @@ import pytest
 
 from quorate_counting import Question, count
 from quorate_counting.answer_words import misplaced, unsure
+from quorate_counting.formats.sheet_cells import CellReader
 from quorate_counting.naming import find_choice
 from quorate_counting.publishing.rule_wording import describe_reading
 from quorate_counting.publishing.sentences import CountWording
@@ -72,3 +73,9 @@ def test_a_voter_of_an_older_election_gets_the_choice_that_says_yes():
 )
 def test_a_usual_word_that_could_shorten_another_answer_names_none(choices, word, choice):
     assert find_choice(motion(*choices), word) == choice
+
+
+def test_a_cell_with_a_word_that_could_shorten_another_grade_is_unreadable():
+    grades = ("Recall", "Abstain", "Against a recall")
+    reader = CellReader(Question("q", "?", ("Ann",), "yes-no-abstain", grades=grades))
+    assert [reader[cell] for cell in ("against", "no", "YES")] == [None, (0,), (2,)]

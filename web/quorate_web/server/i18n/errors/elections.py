@@ -61,9 +61,6 @@ TEXTS = {
         "abstain for a motion; no, abstain, yes for candidates."
     ),
     "answer-missing": lazy("Your own answers need both a yes and a no. Fill in this field."),
-    "answer-contradicts": lazy(
-        "Voters would read this as another answer. Swap the answers, or reword it."
-    ),
     "answers-misplaced": lazy(
         "“%(choice)s” is in the wrong position, so its votes would be counted wrongly. Edit the "
         "question, and keep this order: yes, no, abstain for a motion; no, abstain, yes for "
