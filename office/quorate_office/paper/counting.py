@@ -26,7 +26,7 @@ from quorate_common.messages import Message
 from quorate_counting.answers import SPOILT
 from quorate_counting.paper import named_choices
 from quorate_counting.questions import Question
-from quorate_counting.written_names import split_answer
+from quorate_counting.written_names import split_answer, written_votes
 from quorate_office.elections.closing import warnings_of
 from quorate_office.paper import marking
 from quorate_office.paper.poll import Poll, unexpected
@@ -84,7 +84,7 @@ class Totals(NamedTuple):
 
     `votes` has for each choice one number: its crosses, first places, points or cumulative votes.
     With grades, it has a number for each grade. `written` has each spelling of a written name with
-    its number of papers.
+    its number of papers, or of cumulative votes.
     """
 
     question: Question
@@ -344,7 +344,8 @@ def totals_of(index: int, question: Question, stack: Sequence[Papers]) -> Totals
         elif not answer:
             blank += papers.ballots
         elif question.kind == "scoring":
-            for choice, score in enumerate(cast("Sequence[int]", answer)):
+            scores, _ = split_answer(answer)
+            for choice, score in enumerate(scores):
                 if score < 0:  # its box is empty
                     continue
                 if question.grades:
@@ -355,8 +356,8 @@ def totals_of(index: int, question: Question, stack: Sequence[Papers]) -> Totals
             counted_part = answer[:1] if question.kind == "ranking" else answer
             for choice in named_choices(question, counted_part):
                 votes[choice][0] += papers.ballots
-            _, names = split_answer(answer)
-            written.update(dict.fromkeys(names, papers.ballots))
+        for name, name_votes in written_votes(answer or ()).items():
+            written[name] += name_votes * papers.ballots
     return Totals(question, tuple(map(tuple, votes)), blank, spoilt, tuple(sorted(written.items())))
 
 

@@ -10,13 +10,14 @@ from typing import cast
 
 from quorate_client import LocalError
 from quorate_counting.answers import SPOILT, Answer
+from quorate_counting.formats.rank_rules import OVERVOTE
 from quorate_counting.formats.readings import ReadAs
-from quorate_counting.formats.sheet_cells import CellReader, has_points, is_ticked
+from quorate_counting.formats.sheet_cells import OVERVOTES, CellReader, has_points, is_ticked
 from quorate_counting.formats.table import fold, plain_digits
 from quorate_counting.naming import describe_answer
 from quorate_counting.questions import Question
 from quorate_counting.vocabulary import Words
-from quorate_counting.written_names import split_answer
+from quorate_counting.written_names import split_answer, written_votes
 from quorate_office.paper import typed
 from quorate_office.paper.sheet_columns import Shape
 
@@ -42,11 +43,28 @@ def read_cells(
     return typed.combined(question, [listed, *written]) if any(written) else listed
 
 
+def read_overvoted(question: Question, shape: Shape, cells: Sequence[str]) -> typed.Given | None:
+    """Return the marks of cells of which a scanner has called one an overvote, or else None."""
+    overvotes = {
+        cell for cell in cells if cell in OVERVOTES and not typed.named_choices(question, cell)
+    }
+    if not overvotes or question.grades:
+        return None
+    if question.kind != "ranking" or shape != "names":
+        return SPOILT
+    parts = [
+        (OVERVOTE,) if cell in overvotes else _read_cell(question, cell, is_one_of_several=True)
+        for cell in cells
+    ]
+    return typed.combined(question, parts)
+
+
 def is_bare_name(question: Question, cell: str) -> bool:
     """Return whether a cell is a text that only a plus sign before it would make an answer."""
-    sign = typed.as_sign(question, cell)
-    if typed.is_blank(sign) or typed.is_spoilt(sign) or not any(map(str.isalpha, cell)):
+    if typed.is_sign(question, cell) or not any(map(str.isalpha, cell)):
         return False
+    if not question.choices:
+        return not cell.startswith("+")
     try:
         _read_cell(question, cell, is_one_of_several=True)
     except LocalError:
@@ -79,7 +97,8 @@ def _read_cell(question: Question, cell: str, *, is_one_of_several: bool) -> typ
     for name in names:
         _, *others = (part.strip() for part in name.split(","))
         has_cross = any(part.isdigit() or typed.named_choices(question, part) for part in others)
-        if has_cross or not _is_one_name(name):  # as in `+ Zoe,Ann`
+        has_cells = re.search(r",\S", name)  # under a single heading, CSV is not split
+        if has_cross or has_cells or not _is_one_name(name):
             raise LocalError("put the listed choices first, and then + before each written name")
     return typed.combined(question, [listed, typed.read_written(question, names)])
 
@@ -131,6 +150,10 @@ def _read_written_cell(question: Question, cell: str) -> typed.Given:
     names = cell.removeprefix("+").split("+")
     if not all(map(_is_one_name, names)):
         raise LocalError("a column for write-ins should have one name, or nothing")
+    # A sheet may have their votes in a further column, which would be taken for a total.
+    lacks_votes = not all("=" in name for name in names)
+    if question.counting_method.cumulative and question.best > 1 and lacks_votes:
+        raise LocalError("a column for write-ins needs each name's votes, as in Zoe Park = 2")
     return typed.read_written(question, names)
 
 
@@ -141,9 +164,11 @@ def _read_name_cells(question: Question, cells: Sequence[str]) -> typed.Given:
         part = _read_cell(question, cell, is_one_of_several=True)
         if part == SPOILT:
             return SPOILT
-        is_numbers = bool(part) and "+" not in cell and not typed.named_choices(question, cell)
+        has_names = typed.has_words(question, cell) or typed.named_choices(question, cell)
+        is_numbers = bool(part) and not has_names
         # Elsewhere a number may as well be a tick or a rank for the column that it stands in.
-        if is_numbers and (question.kind != "choosing" or not all(parts)):
+        is_clear = all(parts) if question.kind == "choosing" else not parts and question.write_ins
+        if is_numbers and not is_clear:
             raise LocalError("numbers in several cells could be misread; write the names")
         parts.append(part)
     return typed.combined(question, parts)
@@ -200,7 +225,7 @@ def describe_cell(question: Question, shape: Shape | None, cell: str) -> tuple[R
         else:
             marks = _read_cell(question, cell, is_one_of_several=shape == "names")
     except LocalError:  # another cell has made the paper spoilt, or the caller reports the row
-        return ReadAs.IGNORED, ""
+        return ReadAs.SPOILT if cell in OVERVOTES else ReadAs.IGNORED, ""
     if marks == SPOILT:
         return ReadAs.SPOILT, ""
     if not marks:
@@ -220,6 +245,7 @@ def _describe_marks(question: Question, marks: Answer) -> str:
         return describe_answer(question, marks)
     listed, _ = split_answer(marks)
     votes = [pair for pair in zip(question.choices, listed, strict=True) if pair[1]]
+    votes += [(f"{name} (written in)", count) for name, count in written_votes(marks).items()]
     return ", ".join(f"{name}: {count}" for name, count in votes)
 
 

@@ -59,6 +59,7 @@ class SheetOptions:
         empty: the texts that stand for an empty cell.
         as_marked: return each row as it is marked, or with its problem, and apply no rule to it.
         withdrawn: the candidates who have withdrawn, by the id of their question.
+        starts_with_header: the first row is the header, so none is searched for.
         max_rows: the most rows below the header, if fewer than any table may have.
     """
 
@@ -70,6 +71,7 @@ class SheetOptions:
     empty: tuple[str, ...] = ()
     as_marked: bool = False
     withdrawn: Mapping[str, Sequence[int]] = field(default_factory=dict[str, Sequence[int]])
+    starts_with_header: bool = False
     max_rows: int | None = None
 
 

@@ -130,7 +130,7 @@ def read_table(
 ) -> SheetBallots:
     """Return the ballots in a table. Raises BallotFileError."""
     headings = Headings(questions)
-    header_index = headings.find_header(table.rows)
+    header_index = 0 if options.starts_with_header else headings.find_header(table.rows)
     if header_index is None:
         raise NoHeaderError(questions)
     header = table.rows[header_index]
@@ -312,6 +312,10 @@ class _RowReader:
         question = self._questions[index]
         shape, places = self._columns.answers[index]
         cells = {place: row.text([place]) for place in places}
+        if self._options.as_marked:
+            overvoted = sheet_answers.read_overvoted(question, shape, list(cells.values()))
+            if overvoted is not None:
+                return overvoted
         written_places = [place for place, owner in self._columns.written.items() if owner == index]
         written_cells = [row.text([place]) for place in written_places]
         bare_names = self._bare_names(row, index)
@@ -329,11 +333,9 @@ class _RowReader:
         return typed.checked(question, marks, self._options.withdrawn.get(question.id, ()))
 
     def _could_add(self, question: Question, marks: typed.Given, name: str) -> bool:
-        """Return whether an answer has room for another written name."""
+        """Return whether an answer has room for a vote for another written name."""
+        longer = typed.combined(question, [marks, typed.one_written_vote(question, name)])
         try:
-            longer = typed.combined(
-                question, [marks, typed.read_written(question, name.split("+"))]
-            )
             self._checked(question, longer)
         except LocalError:
             return False

@@ -9,7 +9,8 @@
 
 Yes, no and abstain are also the ballot's own words, or a letter that fits only one of them.
 Names may stand for the numbers: `Ann; Cy`, `Ann > Ben = Cy`, or once for each cumulative vote.
-Each written name follows a plus sign, after the listed choices: `1 + Zoe Park`.
+Each written name follows a plus sign, after the listed choices: `1 + Zoe Park`. It has one
+cumulative vote, or as many as in `+ Zoe Park = 2`. If no choice is listed, the plus is optional.
 `-` alone is a blank answer, and `/` a spoilt one. No error repeats an answer.
 
 A sheet's cells have the same grammar. The functions that read return an answer as it is marked,
@@ -38,6 +39,8 @@ from quorate_counting.written_names import (
     split_answer,
     tidy_name,
     with_written,
+    with_written_votes,
+    written_votes,
 )
 from quorate_office.paper import name_lists
 from quorate_office.paper.poll import Poll
@@ -87,6 +90,12 @@ def is_spoilt(text: str) -> bool:
     return text in _SPOILT
 
 
+def is_sign(question: Question, text: str) -> bool:
+    """Return whether a text stands for a blank or a spoilt answer, unless it is a name."""
+    sign = as_sign(question, text)
+    return is_blank(sign) or is_spoilt(sign)
+
+
 def takes_names(question: Question) -> bool:
     """Return whether a list of names can be an answer."""
     return question.kind != "scoring" or question.counting_method.cumulative
@@ -105,6 +114,10 @@ def split_written(question: Question, text: str) -> tuple[str, list[str]]:
     """Return the part of a typed answer that has the listed choices, and the written names."""
     if not question.write_ins or named_choices(question, text):
         return text, []
+    if not question.choices and any(map(str.isalpha, text)) and not is_sign(question, text):
+        text = text.replace(";", "+")
+        if not is_sign(question, text.partition("+")[0]):
+            text = f"+{text}"
     parts = text.split("+")
     listed_count = 1
     for count in range(2, min(len(parts), _MAX_PLUS_SIGNS_IN_LIST)):
@@ -139,6 +152,9 @@ def read_listed(question: Question, text: str) -> Given:
             return (choice,)
     if is_blank(word) and not is_grade:
         return ()
+    if not question.choices:
+        problem = "type each written name as it is spelt, with + between them"
+        raise local_error(problem, code="paper-only-names")
     if question.kind == "choosing":
         return _read_choices(question, parts)
     return read_boxes(question, parts)
@@ -175,7 +191,30 @@ def from_ranks(question: Question, ranks: name_lists.Ranks) -> Answer:
 
 def read_written(question: Question, texts: Sequence[str]) -> Answer:
     """Return the marks of an answer that has only these written names. Raises LocalError."""
-    return with_written((), texts) if question.write_ins else ()
+    if not question.counting_method.cumulative:
+        return with_written((), texts)
+    return with_written_votes([0] * len(question.choices), map(_read_written_votes, texts))
+
+
+def _read_written_votes(text: str) -> tuple[str, int]:
+    """Return the name and the cumulative votes in `Zoe Park = 2`. A name alone has one vote."""
+    name, has_votes, box = text.partition("=")
+    words = name.replace(":", " ").split()
+    if has_votes and words and box.strip():
+        return name, _read_votes(box.strip())
+    # Votes without the sign would become part of the name, and count as one.
+    ends = [word.strip("()") for word in words[:1] + words[-1:]]
+    if has_votes or any(map(str.isdigit, name)) or any(map(sheet_cells.parse_votes, ends)):
+        problem = "type a written name with its votes, as in + Zoe Park = 2"
+        raise local_error(problem, code="paper-written-votes")
+    return name, 1
+
+
+def one_written_vote(question: Question, name: str) -> Answer:
+    """Return the marks of an answer that has one vote, for a written name."""
+    if question.counting_method.cumulative:
+        return with_written_votes([0] * len(question.choices), [(name, 1)])
+    return with_written((), [name])
 
 
 def combined(question: Question, parts: Sequence[Given]) -> Given:
@@ -192,7 +231,8 @@ def combined(question: Question, parts: Sequence[Given]) -> Given:
         return tuple(ranks)
     if question.counting_method.cumulative:
         boxes = [split_answer(answer)[0] for answer in answers if answer]
-        return tuple(map(sum, zip(*boxes, strict=True)))
+        written = [pair for answer in answers for pair in written_votes(answer).items()]
+        return with_written_votes([sum(box) for box in zip(*boxes, strict=True)], written)
     entries = [entry for answer in answers for entry in answer]
     return with_written(*split_answer(entries))
 
@@ -279,7 +319,8 @@ def checked(question: Question, answer: Answer, withdrawn: Collection[int]) -> A
         problem = "this question cannot be left blank; enter it as spoilt"
         raise local_error(problem, code="paper-not-blank")
     if question.kind == "scoring":
-        _check_vote_limits(printed, cast("Sequence[int]", answer))
+        scores, _ = split_answer(answer)
+        _check_vote_limits(printed, [*scores, *written_votes(answer).values()])
     if question.kind == "ranking" and "same rank" in check(question, answer):
         problem = "two choices have the same number; correct it, or type / for spoilt"
         raise local_error(problem, code="paper-equal-ranks")
@@ -329,7 +370,7 @@ def _check_vote_limits(question: Question, scores: Sequence[int]) -> None:
             "or type / for spoilt"
         )
         raise local_error(problem, code="paper-overspent", most=question.votes_to_spread)
-    if max(scores) > question.best:
+    if max(scores, default=0) > question.best:
         problem = (
             f"a candidate has more votes than the limit of {question.best}; correct it, or type / "
             "for spoilt"
@@ -503,7 +544,7 @@ def expand_totals(  # noqa: PLR0913 - the lines of a tally sheet
     most = most_on_paper(question)
     if not valid and most == 1:
         valid = sum(votes)
-    fits_each_choice = max(votes) <= valid * _most_for_choice(question)
+    fits_each_choice = max(votes, default=0) <= valid * _most_for_choice(question)
     if not (fits_each_choice and question.min * valid <= sum(votes) <= most * valid):
         raise local_error(
             f"{valid} valid papers with {question.min} to {most} votes each cannot have "
@@ -527,7 +568,7 @@ def _written_answers(poll: Poll, written: Sequence[tuple[str, int]]) -> list[Ans
     """Return an answer for each paper that has a written name. Raises LocalError."""
     [question] = poll.definition.questions
     # The review counts a person once on each paper, so it must know what else that paper has.
-    if written and (question.max > 1 or not question.write_ins):
+    if written and (most_on_paper(question) > 1 or not question.write_ins):
         problem = (
             "totals take written names only if voters may write one and have one vote; enter "
             "those papers one by one"
@@ -537,7 +578,7 @@ def _written_answers(poll: Poll, written: Sequence[tuple[str, int]]) -> list[Ans
     for name, papers in written:
         if not tidy_name(name):
             raise local_error("a written name is empty", code="paper-name-empty")
-        answer = checked(question, with_written((), [name]), poll.withdrawn(question.id))
+        answer = checked(question, one_written_vote(question, name), poll.withdrawn(question.id))
         answers += [answer] * papers
     return answers
 
