@@ -233,7 +233,10 @@ def test_a_roll_call_takes_a_represented_members_paper_by_name(client, officer):
     Path("call.csv").write_text(f"member,roof\n{ADA},no\n{ADA},yes\n", "utf-8")
     assert "has a paper already" in officer.type(*enter, exit_code=3)
     Path("call.csv").write_text(f"member,roof\n{ADA},no\n{GUS},yes\n", "utf-8")
-    assert "quorate meeting close agm" in officer.type(*enter)
+    entered = officer.type(*enter)
+    assert "quorate meeting close agm" in entered
+    assert re.search("column +value +read as +count", entered)
+    assert ADA not in entered
     assert counts(client, vote)[0] == {"roof": [5, 2, 0]}
     gus = client.get_voter(GUS).number
     assert [each.vote for each in client.list_roll_call(vote) if each.member == gus] == [YES]

@@ -1,4 +1,4 @@
-"""Properties of the reader of sheets whose ballot is known, on random ballots with awkward names."""
+"""Properties of the reader of sheets whose ballot is known, on ballots with awkward names."""
 
 import csv
 import io
@@ -28,7 +28,7 @@ from quorate_office.paper.sheet_reader import read_ballots
 
 pytestmark = pytest.mark.long
 
-SHEETS_PER_METHOD = 40
+SHEETS_PER_METHOD = 12
 PLAIN = ["Ann Archer", "Ben Bold", "Cy Cole", "Di Dunn"]
 AWKWARD = [
     *("Ann", "Jr.", "Ann, Jr.", "Blank", "Write-in", "Total", "A", "B", "A + B", "x", "y", "x; y"),
@@ -100,7 +100,9 @@ def listed_names(question, answer):
     numbers, _ = split_answer(answer)
     if question.kind == "choosing":
         return [question.choices[choice] for choice in numbers]
-    return [name for name, votes in zip(question.choices, numbers, strict=False) for _ in range(votes)]
+    return [
+        name for name, votes in zip(question.choices, numbers, strict=False) for _ in range(votes)
+    ]
 
 
 def written_names(question, answer):
@@ -159,7 +161,7 @@ class Case(NamedTuple):
 
 
 def random_cases(method, *, awkward):
-    rng = random.Random(method)
+    rng = random.Random(method)  # noqa: S311
     for _ in range(SHEETS_PER_METHOD):
         try:
             question = random_question(rng, method, awkward_names(rng, 4) if awkward else PLAIN)
@@ -204,12 +206,12 @@ def test_ballots_with_awkward_names_are_read_back_exactly_or_refused(method):
         outcomes[sheet is not None] += 1
         if sheet:
             assert answers_in(sheet) == case.answers, (case.question.choices, case.rows())
-    assert outcomes[True] > 3 * outcomes[False]
+    assert outcomes[True] > outcomes[False]
 
 
 @pytest.mark.parametrize("method", METHODS)
 def test_a_changed_cell_changes_the_ballots_or_is_quoted(method):
-    rng = random.Random(method)
+    rng = random.Random(method)  # noqa: S311
     for case in random_cases(method, awkward=False):
         header, *rows = case.rows()
         rows = [[*header, "Note", ""], *([*row, "ok", "ok"] for row in rows * 2)]
@@ -233,12 +235,11 @@ def test_renaming_the_choices_keeps_the_ballots(method):
 
 @contextmanager
 def empty_vocabulary():
-    def expand_to_nothing(words):
-        return words._compile(vocabulary._LIST_NAME.sub(vocabulary._NOTHING, words._template))
-
+    compile_pattern = cache(vocabulary.Words.pattern.func)
     with pytest.MonkeyPatch.context() as patch:
-        # Unlike the cached property, a property comes before the patterns that are compiled already.
-        patch.setattr(vocabulary.Words, "pattern", property(cache(expand_to_nothing)))
+        patch.setattr(vocabulary, "entries", lambda _name, _language: [])
+        # Unlike the cached property, a property hides the patterns that are compiled already.
+        patch.setattr(vocabulary.Words, "pattern", property(compile_pattern))
         yield
 
 

@@ -37,9 +37,9 @@ def read_cells(
     if shape == "choices":
         listed = _read_choice_cells(question, cells)
     elif any(cells[1:]):
-        listed = _read_name_cells(question, cells)
+        listed = _read_name_cells(question, shape, cells)
     else:
-        listed = _read_cell(question, cells[0], is_one_of_several=shape == "names")
+        listed = _read_cell(question, shape, cells[0])
     return typed.combined(question, [listed, *written]) if any(written) else listed
 
 
@@ -50,11 +50,10 @@ def read_overvoted(question: Question, shape: Shape, cells: Sequence[str]) -> ty
     }
     if not overvotes or question.grades:
         return None
-    if question.kind != "ranking" or shape != "names":
+    if question.kind != "ranking" or shape not in {"names", "ranks"}:
         return SPOILT
     parts = [
-        (OVERVOTE,) if cell in overvotes else _read_cell(question, cell, is_one_of_several=True)
-        for cell in cells
+        (OVERVOTE,) if cell in overvotes else _read_cell(question, shape, cell) for cell in cells
     ]
     return typed.combined(question, parts)
 
@@ -66,7 +65,7 @@ def is_bare_name(question: Question, cell: str) -> bool:
     if not question.choices:
         return not cell.startswith("+")
     try:
-        _read_cell(question, cell, is_one_of_several=True)
+        _read_cell(question, "names", cell)
     except LocalError:
         return True
     return False
@@ -86,12 +85,12 @@ def unformatted(text: str) -> str:
     return plain_digits(text) if is_number else text
 
 
-def _read_cell(question: Question, cell: str, *, is_one_of_several: bool) -> typed.Given:
+def _read_cell(question: Question, shape: Shape, cell: str) -> typed.Given:
     """Return the answer, or the part of one, that stands in a cell."""
     if len(cell) > typed.MAX_TYPED_CHARS:
         raise _not_on_ballot(question)
     listed_text, names = typed.split_written(question, cell)
-    listed = _read_listed(question, listed_text.strip(), is_one_of_several=is_one_of_several)
+    listed = _read_listed(question, shape, listed_text.strip())
     if not names:
         return listed
     for name in names:
@@ -103,18 +102,19 @@ def _read_cell(question: Question, cell: str, *, is_one_of_several: bool) -> typ
     return typed.combined(question, [listed, typed.read_written(question, names)])
 
 
-def _read_listed(question: Question, text: str, *, is_one_of_several: bool) -> typed.Given:
+def _read_listed(question: Question, shape: Shape, text: str) -> typed.Given:
     """Return the marks in a text. Unlike in typing, a number is a name if a choice has that."""
     if not text:
         return ()
+    if shape != "cell" and (choice := typed.named_choice(question, text)) is not None:
+        return typed.from_ranks(question, ((choice,),))
     # Beside candidates named by numbers, `2,0,1` must still be the votes in the boxes.
     are_boxes = question.kind == "scoring" and not any(map(str.isalpha, text))
-    if typed.takes_names(question) and not are_boxes:
-        choice = typed.named_choice(question, text)
-        if is_one_of_several and choice is not None:
-            return typed.from_ranks(question, ((choice,),))
-        if named := typed.read_names(question, text):
-            return named
+    if not are_boxes and (named := typed.read_names(question, text)):
+        if shape == "ranks" and ">" not in text:  # several names under one rank share it
+            ranks = cast("tuple[tuple[int, ...], ...]", named)
+            return (tuple(sorted(choice for rank in ranks for choice in rank)),)
+        return named
     text = unformatted(text)
     if _DECIMAL.fullmatch(text):  # a spreadsheet saves 2,10 as 2.1
         raise LocalError("it looks like a decimal number; separate numbers with spaces")
@@ -157,11 +157,11 @@ def _read_written_cell(question: Question, cell: str) -> typed.Given:
     return typed.read_written(question, names)
 
 
-def _read_name_cells(question: Question, cells: Sequence[str]) -> typed.Given:
+def _read_name_cells(question: Question, shape: Shape, cells: Sequence[str]) -> typed.Given:
     """Return the answer whose choices stand in a cell each, the best first."""
     parts: list[typed.Given] = []
     for cell in cells:
-        part = _read_cell(question, cell, is_one_of_several=True)
+        part = _read_cell(question, shape, cell)
         if part == SPOILT:
             return SPOILT
         has_names = typed.has_words(question, cell) or typed.named_choices(question, cell)
@@ -223,7 +223,7 @@ def describe_cell(question: Question, shape: Shape | None, cell: str) -> tuple[R
         if shape is None:
             marks = _read_written_cell(question, cell)
         else:
-            marks = _read_cell(question, cell, is_one_of_several=shape == "names")
+            marks = _read_cell(question, shape, cell)
     except LocalError:  # another cell has made the paper spoilt, or the caller reports the row
         return ReadAs.SPOILT if cell in OVERVOTES else ReadAs.IGNORED, ""
     if marks == SPOILT:

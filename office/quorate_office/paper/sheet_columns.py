@@ -43,7 +43,8 @@ _VOTE = vocabulary.Headings("<paper_headings.vote>")
 _WRITE_IN = vocabulary.Words(r"\b<ballot_headings.write_in>(?![^\W\d])(?: ?[0-9]{1,2})?")
 _SUM_OF_VOTES = vocabulary.Headings("<ballot_headings.sum_of_votes>|<rows.total>")
 _MIN_SIMILARITY = 0.8
-Shape = Literal["cell", "choices", "names"]
+Shape = Literal["cell", "choices", "names", "ranks"]
+"""The shape "ranks" is that of "names" if each heading is a rank, so that no cell has two ranks."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -156,11 +157,14 @@ class Headings:
                 and headings == best_headings
                 and score == best_score == 1
                 and not any(cell.isdigit() for cell in row.filled)  # the id "1" is an answer too
-                and not self.may_be_paper(row)
             )
             if score <= best_score and not is_under_title:
                 continue
-            if best_index is None or not self._is_paper(headings, rows[index + 1 :], best_score):
+            is_paper = best_index is not None and (
+                self._has_name_as_heading(row)
+                or self._is_paper(headings, rows[index + 1 :], best_score)
+            )
+            if not is_paper:
                 best_index = index
                 best_score = score
                 best_headings = headings
@@ -173,9 +177,11 @@ class Headings:
 
     def may_be_paper(self, header: Row) -> bool:
         """Return whether a header could be a paper too, as with the id "1" or a choice's name."""
-        if "".join(header.cells).isdigit():
-            return True
-        for title, heading in zip(header.cells, self._read(header.cells), strict=True):
+        return "".join(header.cells).isdigit() or self._has_name_as_heading(header)
+
+    def _has_name_as_heading(self, row: Row) -> bool:
+        """Return whether a cell that could head a question's answers is also a choice's name."""
+        for title, heading in zip(row.cells, self._read(row.cells), strict=True):
             has_names = heading is not None and heading.shape != "choices"
             if has_names and self.names_choice(title):
                 return True
@@ -563,7 +569,8 @@ def _answer_columns(
         return Answer("choices", places)
     are_ranks = "names" in shapes and "choices" not in shapes and typed.takes_names(question)
     if are_ranks and positions == list(range(len(positions))):
-        return Answer("names", places)
+        has_ranks = question.kind == "ranking" and "cell" not in shapes and len(places) > 1
+        return Answer("ranks" if has_ranks else "names", places)
     raise LocalError(
         f"{question.id} needs either one column, or one for each of its choices, or one for each "
         "rank from the first"

@@ -11,7 +11,7 @@ how. A place is the index of a column.
 """
 
 import re
-from collections.abc import Generator, Iterator, Sequence
+from collections.abc import Collection, Generator, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from typing import NamedTuple
 
@@ -177,19 +177,23 @@ def _ballot_rows(
         key = tuple(row.cells)
         if key not in ballot_cells:
             is_header = may_repeat and row.cells == header.cells
-            first_place = row.cells.index(row.filled[0])
-            is_footer = (
-                is_remark(row)
-                and first_place not in written
-                and not headings.names_choice(row.filled[0].partition(" +")[0])
-                and not headings.names_choice(row.filled[0])
-            )
+            is_footer = _is_footer(headings, row, written)
             cells = ["" if fold(cell) in empty_texts else cell for cell in row.cells]
             ballot_cells[key] = None if is_header or is_footer else cells
         kept_cells = ballot_cells[key]
         if kept_cells is not None:
             rows.append(Row(row.line, kept_cells))
     return rows
+
+
+def _is_footer(headings: Headings, row: Row, written_places: Collection[int]) -> bool:
+    """Return whether a row is a remark such as a total, and no ballot for somebody so named."""
+    if not is_remark(row):
+        return False
+    label, *others = row.filled
+    if row.cells.index(label) in written_places and any(map(headings.names_choice, others)):
+        return False
+    return not headings.names_choice(label) and not headings.names_choice(label.partition("+")[0])
 
 
 def _unread_warnings(

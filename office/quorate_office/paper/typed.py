@@ -461,6 +461,9 @@ def named_choices(question: Question, text: str) -> list[name_lists.Ranks]:
     readings = name_lists.readings(text, question.choices, find, splits_at_plus=False)
     if not readings and not is_written and "+" in text and question.kind != "ranking":
         readings = name_lists.readings(text, question.choices, find, splits_at_plus=True)
+    if len(readings) > 1 and (choice := find(text.strip())) is not None:  # "> 9" is not "9"
+        lists = [ranks for ranks in readings if name_lists.count_names(ranks) > 1]
+        readings = [((choice,),), *lists]
     number = plain_digits(text)  # a spreadsheet may show the name 3 as 3.0
     if number.isdigit() and number != text and (choice := find(number)) is not None:
         readings.insert(0, ((choice,),))
