@@ -267,6 +267,8 @@ def test_a_voter_who_opens_her_link_again_is_told_that_she_has_voted(club, brows
         tab.follow_link(**mia)
     tab.press("Go to my ballot")
     expect(tab.page.locator("h1")).to_have_text("You have voted")
+    tab.sees("This browser has no record of the ballot. That is normal")
+    tab.sees("If you did not cast it, tell the election officers at once")
     tab.page.get_by_text("Was it not you?").click()
     tab.press("Fill in a ballot anyway")
     tab.choose("Ben Bold")

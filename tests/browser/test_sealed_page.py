@@ -409,6 +409,7 @@ def test_a_returning_voter_is_told_at_once_with_or_without_the_seed(
     publish(nodes, record_pb2.SEALED_STAGE_FINAL)
     ada.follow_personal_link(**LETTER)
     ada.sees("Your ballot is on the list of ballots")
+    ada.sees("If you did not cast it, tell the election officers at once")
     assert ada.page.evaluate(KEEP, [ADA["code"], her_file(tmp_path).read_bytes().hex()])
     ada.follow_personal_link(**LETTER)
     ada.sees("Your vote was counted")

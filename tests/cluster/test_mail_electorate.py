@@ -24,7 +24,7 @@ from quorate_office.roll.electorates.announced import Electorate
 from quorate_office.roll.members import add_member, remove_member
 from quorate_office.store.database import Store
 from quorate_proto.signing.encoding import from_base64
-from support.nodes.cluster import LocalCluster
+from support.nodes.cluster import LocalCluster, eventually
 from support.processes.cli_user import Desk
 from support.services.mail_server import MailServer, text_of
 
@@ -162,7 +162,9 @@ def test_mail_follows_changes_to_the_electorate(officer, client, server, codes):
             assert reader.get_election("board").turnout.voted == 2
 
 
-def test_the_result_is_mailed_with_one_listing_and_no_polling(officer, client, monkeypatch):
+def test_the_result_is_mailed_with_one_listing_each_of_entries_and_voters_and_no_polling(
+    officer, client, monkeypatch
+):
     write()
     officer.type("election", "draft", "board.toml")
     officer.type("election", "announce", "board", "--yes")
@@ -172,7 +174,47 @@ def test_the_result_is_mailed_with_one_listing_and_no_polling(officer, client, m
     for name in ("list_entries", "get_roll_log"):
         monkeypatch.setattr(client, name, Mock(wraps=getattr(client, name)))
     assert Mailer(Path()).send(client, request).progress.sent == 4
-    assert (client.list_entries.call_count, client.get_roll_log.call_count) == (1, 0)
+    filters = [call.kwargs.get("voted_in", "") for call in client.list_entries.call_args_list]
+    assert sorted(filters) == ["", "board"]
+    assert client.get_roll_log.call_count == 0
+
+
+def test_result_mail_says_whether_a_ballot_stands_in_the_readers_name(officer, client, server):
+    write(more='sealed = false\ntitle = "The board"\npaper = "1d"')
+    officer.type("election", "draft", "board.toml")
+    officer.type("election", "announce", "board", "--yes")
+    newly_mailed(server, officer, "invite", "board")
+    assert client.cast_vote("board", [[0]], by=key_in_mail(client, server, "Ada")).receipt
+    officer.type("paper", "mark", "board", "Ben")
+    client.close_election("board")
+    Path("papers.csv").write_text("q1\nBo\n")
+    officer.type("paper", "enter", "board", "papers.csv", "--yes")
+    eventually(lambda: client.get_results("board").result, "the result")
+    newly_mailed(server, officer, "results", "board")
+    assert "A ballot was cast in your name. If you did not vote, tell" in last_text(server, "Ada")
+    assert "An officer has noted that you voted on paper" in last_text(server, "Ben")
+    assert "No ballot was cast in your name." in last_text(server, "Cyn")
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("sees_voters", [True, False])
+def test_result_mail_of_a_secret_ballot_tells_only_what_officers_may_see(
+    officer, client, server, sees_voters
+):
+    write(more=f'key_holder = "officer"\nofficers_see_voters = {str(sees_voters).lower()}')
+    officer.type("election", "announce", "board.toml", "--yes")
+    newly_mailed(server, officer, "invite", "board")
+    election = client.get_sealed_election("board")
+    for name in ("Ada", "Ben", "Cyn"):
+        ballot = Path(f"{name}.ballot")
+        client.seal_vote(election, [[0]], ballot, by=key_in_mail(client, server, name))
+        assert client.cast_sealed(ballot).is_cast
+    officer.type("election", "close", "board", "--yes")
+    officer.type("election", "open", "board", "--yes")
+    newly_mailed(server, officer, "results", "board")
+    look = "To see whether a secret ballot was cast in your name"
+    assert ("A ballot was cast in your name" if sees_voters else look) in last_text(server, "Ada")
+    assert ("No ballot was cast in your name" if sees_voters else look) in last_text(server, "Dan")
 
 
 def test_an_address_book_notices_changes_after_its_listing(officer, client):

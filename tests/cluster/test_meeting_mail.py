@@ -362,7 +362,36 @@ def test_results_have_the_outcome_of_a_secret_vote(manager):
         manager.run(f"vote {vote} {choices[letter.name]} {options} --yes")
     manager.run(f"meeting close {name} --yes")
     manager.run(f"meeting end {name} --yes")
-    assert "Rejected: 1 yes, 2 no.\nSecret vote.\n" in manager.mail("results")["ann"]
+    text = manager.mail("results")["ann"]
+    assert "Rejected: 1 yes, 2 no.\nSecret vote.\n" in text
+    assert "To see whether a secret ballot was cast in your name" in text
+
+
+def test_results_name_the_items_with_a_ballot_of_the_reader_or_their_proxy(manager):
+    name = manager.name
+    manager.plan()
+    for line in (
+        f"begin {name}",
+        f"check-in {name} Ann Dee",
+        f"proxy {name} Cyn --to Dee",
+        f"open {name}",
+    ):
+        manager.run(f"meeting {line}")
+    client = manager.client
+    vote = client.get_meeting(name).current.name
+    electorate = Electorate.of(client, open_codes(Path("letters.csv")), name)
+    ann, dee = (
+        client.voter_by_code(code=letter.code) for letter in electorate.letters(["Ann", "Dee"])
+    )
+    [proxy] = client.get_entitled(name, vote).proxies
+    assert client.cast_vote(vote, [[0]], by=ann).receipt
+    assert client.cast_vote(vote, [[1]], card=proxy.card, by=dee).receipt
+    manager.run(f"meeting close {name} --yes")
+    manager.run(f"meeting end {name} --yes")
+    mails = manager.mail("results")
+    assert "A ballot was cast in your name in these items: 1." in mails["ann"]
+    assert "A ballot was cast in your name in these items: 1." in mails["cyn"]
+    assert "In Ihrem Namen wurde keine Stimme abgegeben." in mails["ben"]
 
 
 @pytest.mark.extended

@@ -104,6 +104,26 @@ def test_of_two_tabs_one_counts_and_the_other_says_so(council: Council) -> None:
     assert council.cast(election) == 1
 
 
+@pytest.mark.parametrize("revote", [False, True])
+def test_ballot_from_another_browser_is_shown_with_whom_to_tell(council, revote):
+    election = council.announce(CHAIR, revote=revote, close_by_hand=True)
+    voter = council.someone()
+    number_of(voter.cast(election, {"q0": "0"}))
+    other_browser = Visitor(voter.site_url, voter.name, voter.code)
+    other_browser.log_in()
+
+    def check_pages():
+        for address in ("/elections", f"/ballot?name={election.replace(' ', '+')}"):
+            text = other_browser.get(address).text
+            assert "This browser has no record of the ballot. That is normal" in text
+            assert "If you did not cast it, tell the election officers" in text
+            assert "If you did not cast it" not in voter.get(address).text
+
+    check_pages()
+    council.close(election)
+    check_pages()
+
+
 @pytest.mark.parametrize("step", [CHECK, CAST])
 def test_a_login_that_ended_is_renewed_and_keeps_what_was_filled_in(
     council: Council, step: str

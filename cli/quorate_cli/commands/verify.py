@@ -19,7 +19,7 @@ from quorate_cli.options.common import (
 )
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line
-from quorate_cli.output.outcomes import Deleted, Rejected
+from quorate_cli.output.outcomes import IF_NOT_YOU, Deleted, Rejected
 from quorate_cli.output.progress import download_progress
 from quorate_client import LocalError, NotFound
 from quorate_client.files.io import write_file
@@ -189,7 +189,7 @@ def _abstention_lines(check: BallotCheck, number: int, paper_mark: str) -> list[
     if check.state == CheckState.MISSING:
         return [
             f"there is a ballot of number {number}",
-            "If you cast none, somebody has your code or key: tell the registrar.",
+            *wrapped(f"That is normal if you voted. {IF_NOT_YOU}."),
         ]
     return [check.what]
 

@@ -30,6 +30,7 @@ from quorate_cli.output.ballots import (
 )
 from quorate_cli.output.console import command_line
 from quorate_cli.output.outcomes import (
+    IF_NOT_YOU,
     Deleted,
     InterruptedBallot,
     Rejected,
@@ -286,8 +287,8 @@ def cast(settings: Settings, file: Path, *, repeated: bool) -> None:
     if result.outcome == CastSealedBallotOutcome.ALREADY_CAST:
         raise Rejected(
             "ALREADY_CAST",
-            "another ballot was already cast with your key. If you did not cast it on another "
-            "device, somebody has your code or key: tell the registrar",
+            "another ballot was already cast with your key, perhaps on another device. "
+            f"{IF_NOT_YOU}",
         )
     if result.outcome != CastSealedBallotOutcome.ACCEPTED:
         raise rejected(str(result.outcome), result.annulled_because)

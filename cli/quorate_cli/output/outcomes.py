@@ -60,6 +60,12 @@ class InterruptedBallot(RetryableError, Interrupted):  # noqa: N818 - named like
     """Ctrl-C came while a ballot was under way."""
 
 
+IF_NOT_YOU = (
+    "If you did not cast it, tell the election officers at once, and also somebody independent of "
+    "them"
+)
+"""Whom to tell about a ballot in the voter's name that this command has not cast."""
+
 MESSAGES = {
     "ELECTION_ANNULLED": "an officer has annulled the election, and none of its ballots counts",
     "ELECTION_DELETED": (
@@ -96,7 +102,7 @@ MESSAGES = {
     "ELECTION_CLOSED": "the election is closed",
     "ALREADY_CAST": (
         "this voter has already cast a ballot in this election: by an earlier command, or by "
-        "somebody with your key"
+        f"somebody with your key. {IF_NOT_YOU}"
     ),
     "CHOICE_NOT_FOUND": "there is no such choice on the ballot; see `quorate election show`",
     "GROUPS_OR_CHOICES_MISSING": "an election needs at least one group and one choice",
@@ -131,7 +137,7 @@ MESSAGES = {
     "TOO_MANY_KEYS": "these keys were replaced as often as is allowed; ask the registrar",
     "ELECTION_NOT_OPEN": "the election is announced, and not open yet",
     "VOTE_INVALID": "an answer is not valid for its question; nothing of the ballot is counted",
-    "REPLACED": "the voter has cast another ballot in its place",
+    "REPLACED": f"the voter has cast another ballot in its place. {IF_NOT_YOU}",
     "COUNTING": "the election is over, and being counted; ask again in a moment",
     "NOT_PUBLISHED": "it is counted, and an officer has yet to publish it",
     "AWAITS_PAPER": (

@@ -90,6 +90,11 @@ TEXTS: Mapping[str, str] = {
     "meeting.reminder.text": "We would like to remind you of the meeting “{title}”.",
     "meeting.results.subject": "Results: {title}",
     "meeting.results.text": "The meeting “{title}” has ended. These are its results.",
+    "meeting.ballot.cast": (
+        "A ballot was cast in your name in these items: {items}. If neither you nor your proxy "
+        "voted, tell the chair at once, and also somebody independent of them."
+    ),
+    "meeting.ballot.none": "No ballot was cast in your name in the votes that were not secret.",
     "meeting.cancellation.subject": "Cancelled: {title}",
     "meeting.cancellation.text": "The meeting “{title}” is cancelled.",
     "meeting.cancelled": "It will not take place on {starts}.",
@@ -248,6 +253,19 @@ TEXTS: Mapping[str, str] = {
     "mail.results.text": "The votes in “{title}” are counted. Thank you to all who took part.",
     "mail.results.check": "See the result and check your vote",
     "mail.results.open": "See the full result",
+    "mail.ballot.cast": (
+        "A ballot was cast in your name. If you did not vote, tell the election officers at once, "
+        "and also somebody independent of them."
+    ),
+    "mail.ballot.paper": (
+        "An officer has noted that you voted on paper. If you did not, tell the election officers "
+        "at once, and also somebody independent of them."
+    ),
+    "mail.ballot.none": "No ballot was cast in your name.",
+    "mail.ballot.look": (
+        "To see whether a secret ballot was cast in your name, open the link in your invitation, "
+        "and look under “My elections”."
+    ),
     "mail.vote": "Open your ballot",
     "mail.typed": "If the link fails, enter the code at {page}",
     "mail.servers": "If the site does not respond, try these links:",

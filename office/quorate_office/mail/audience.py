@@ -30,12 +30,12 @@ from quorate_office.letters.mailing import (
 )
 from quorate_office.letters.recipients import AddressBook, Only
 from quorate_office.mail.meeting_mail import MeetingMail, find_meeting_mail
+from quorate_office.mail.participation import Participation, logins_of, meeting_participation
 from quorate_office.mail.queue import Kind
 from quorate_office.publishing import fetch_publication
 from quorate_office.refusal import require_no_paper_awaited, require_reviewed
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.directory import Directory
-from quorate_office.roll.roll_copy import in_pages
 from quorate_proto.signing.encoding import from_json
 from quorate_proto.v1.election_pb2 import Election
 
@@ -57,6 +57,7 @@ class Audience:
         sealed: the secret ballot that `publication` is about.
         changes: what a correction reports, as `digest_ballot_changes` names it.
         meeting: what a mail about a meeting says, and to whom it is limited.
+        participation: who has voted, for a result. Until `with_participation`, it names nobody.
     """
 
     election: LetterElection
@@ -71,6 +72,7 @@ class Audience:
     sealed: SealedElection | None = None
     changes: str = ""
     meeting: MeetingMail | None = None
+    participation: Participation | None = None
 
     @property
     def readers(self) -> frozenset[str] | None:
@@ -142,14 +144,17 @@ def _results_subject(client: Client, name: str, election: Election, language: st
     publication = _publication(client, name, language)
     require_reviewed(publication)
     sealed = client.get_sealed_election(name, e=election.sealed) if election.sealed else None
+    described = _describe_announced(client, client.get_election_details(name))
+    may_know = not election.sealed or described.officers_see_voters
     return Audience(
-        _describe_announced(client, client.get_election_details(name)),
+        described,
         identity_of(election),
         letters=(),
         skipped={},
         only=(),
         publication=publication,
         sealed=sealed,
+        participation=Participation(voted=frozenset() if may_know else None),
     )
 
 
@@ -192,11 +197,23 @@ def _with_corrections(election: LetterElection, details: ElectionDetails) -> Let
 def _marked_for_paper(client: Client, election: Election) -> frozenset[str]:
     """Return the login ids of those who vote on paper."""
     numbers = (mark.number for mark in client.list_paper_marks(election.name))
-    logins: set[str] = set()
-    for page in in_pages(numbers):
-        entries = client.list_entries(election.electorate, numbers=page)
-        logins.update(entry.name for entry in entries)
-    return frozenset(logins)
+    return logins_of(client, election.electorate, numbers)
+
+
+def with_participation(client: Client, book: AddressBook, audience: Audience) -> Audience:
+    """Add who has voted to the audience of a result. Only sending needs that."""
+    name = audience.election.name
+    if audience.meeting:
+        participation = meeting_participation(client, name, audience.meeting.news.results)
+        return replace(audience, participation=participation)
+    election = client.get_election(name)
+    if election.HasField("delete_time"):  # nobody can tell any more
+        return replace(audience, participation=None)
+    participation = Participation(
+        voted=book.voted(audience.only),
+        on_paper=_marked_for_paper(client, election) if election.HasField("paper") else frozenset(),
+    )
+    return replace(audience, participation=participation)
 
 
 def who_has_voted(

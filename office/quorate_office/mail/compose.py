@@ -22,6 +22,7 @@ from quorate_office.letters.news import News, NewsWriter
 from quorate_office.letters.outcomes import FOOTER_LINES, describe_election
 from quorate_office.letters.wording import Wording
 from quorate_office.mail.message import LOGO_ID, Mail, one_line
+from quorate_office.mail.participation import Participation
 from quorate_office.mail.queue import Kind
 from quorate_office.organisation.colour import USUAL_COLOUR
 from quorate_office.organisation.mail_account import SettingError, check_line
@@ -95,6 +96,7 @@ class Composer:
         logo: the organisation's logo, from `logo_part`.
         colour: the organisation's colour, if it has chosen one.
         news: a meeting's changes or results.
+        participation: who has voted, for a result.
     """
 
     def __init__(  # noqa: PLR0913 - all that a mail is made of
@@ -108,6 +110,7 @@ class Composer:
         logo: str = "",
         colour: str = "",
         news: News | None = None,
+        participation: Participation | None = None,
     ) -> None:
         if mailing.ballot is None:
             raise ValueError("mail is about one election")
@@ -118,6 +121,7 @@ class Composer:
         self._election = mailing.ballot
         self._kind = kind
         self._publication = publication
+        self._participation = participation
         self._wording = Wording(language)
         self._text = cache(self._wording.plain)  # most texts are the same for every voter
         self._title = one_line(self._election.title or self._election.name)
@@ -187,7 +191,7 @@ class Composer:
         body = _Body(
             paragraphs=[greeting, *self._opening, *self._news.preface(self._kind, passages)],
             passages=passages,
-            details=self._details,
+            details=[*self._details, *self._own_ballot(letter)],
             button=self._button(letter),
             absent=_Link(self._text("meeting.absent"), proxy_link),
             facts=[(self._text("letter.secret"), format_code(letter.code))] if has_code else [],
@@ -243,6 +247,16 @@ class Composer:
             small_print=body.small_print.url,
             small_print_label=body.small_print.label,
         )
+
+    def _own_ballot(self, letter: Letter) -> list[str]:
+        """Return the paragraph on whether a ballot stands in a result's reader's name."""
+        if self._participation is None:
+            return []
+        if self._election.meeting:
+            paragraph = self._participation.about_meeting(letter.name, self._wording)
+        else:
+            paragraph = self._participation.about_election(letter.name, self._wording)
+        return [paragraph] if paragraph else []
 
     def _period(self) -> list[str]:
         """Return the paragraphs on when to vote, and on what holds for those who have voted."""

@@ -30,7 +30,13 @@ from quorate_office.letters.mailing import (
 )
 from quorate_office.letters.recipients import AddressBook
 from quorate_office.letters.wording import Wording
-from quorate_office.mail.audience import Audience, find_subject, who_has_voted, with_voters
+from quorate_office.mail.audience import (
+    Audience,
+    find_subject,
+    who_has_voted,
+    with_participation,
+    with_voters,
+)
 from quorate_office.mail.carrier import Carrier
 from quorate_office.mail.carrier import MailboxFailure as MailboxFailure
 from quorate_office.mail.carrier import describe_reason as describe_reason
@@ -176,7 +182,15 @@ class Mailer(Carrier, Reminders, Tracking):
         news = subject.meeting.news if subject.meeting else None
         colour = self.organisation.colour
         return Composer(
-            mailing, kind, words, language, publication, logo=logo, colour=colour, news=news
+            mailing,
+            kind,
+            words,
+            language,
+            publication,
+            logo=logo,
+            colour=colour,
+            news=news,
+            participation=subject.participation,
         )
 
     def check_account(self, plan: Plan) -> None:
@@ -313,7 +327,10 @@ class Mailer(Carrier, Reminders, Tracking):
         recipients = book.recipients(only)
         voted = who_has_voted(book, subject, request.kind, only)
         audience = with_voters(subject, recipients.letters, recipients.others, voted)
-        return _Voters(replace(audience, only=only), book)
+        audience = replace(audience, only=only)
+        if request.kind == Kind.RESULTS:
+            audience = with_participation(client, book, audience)
+        return _Voters(audience, book)
 
     def _refresh_voters(self, client: Client, request: Request, former: _Voters) -> _Voters:
         """Find the audience again, between two rounds.

@@ -20,7 +20,12 @@ EXCLUDED = (
 VOTED = (
     lazy("You have voted"),
     lazy("You can vote only once. Nobody can change your ballot, not even you."),
-    lazy("Was it not you? Then somebody has your code: tell the election officers at once."),
+)
+NOTED_ON_PAPER = lazy("An officer has noted that you voted on paper.")
+IN_YOUR_NAME = lazy("A ballot was cast in your name.")
+_NOT_FROM_HERE = lazy(
+    "This browser has no record of the ballot. That is normal if you voted on another device, or "
+    "some time ago."
 )
 ON_PAPER = (
     lazy("An officer has noted that you vote on paper"),
@@ -50,7 +55,6 @@ _CLOSED = lazy("This election is over")
 _ANNULLED = lazy("This election was annulled")
 _NOT_CAST = lazy("Your ballot was not cast, and does not count.")
 _REFUSALS = {
-    CastBallotOutcome.ALREADY_CAST: VOTED,
     CastBallotOutcome.ELECTION_DELETED: DELETED,
     CastBallotOutcome.ELECTION_CLOSED: (
         _CLOSED,
@@ -105,15 +109,37 @@ def awaits_paper(election: Election) -> MessageTexts:
     return lazy("Online voting is over"), explanation
 
 
-def on_paper(contact: str) -> MessageTexts:
-    """Return the message for a voter who is marked for paper. `contact` may be empty."""
+def if_wrong(contact: str) -> Text:
+    """Return whom to tell if a statement about the voter is wrong. `contact` may be empty."""
     if contact:
-        advice = lazy(
+        return lazy(
             "If that is wrong, tell the election officers at once: %(contact)s", contact=contact
         )
-    else:
-        advice = lazy("If that is wrong, tell the election officers at once.")
-    return *ON_PAPER, advice
+    return lazy("If that is wrong, tell the election officers at once.")
+
+
+def on_paper(contact: str) -> MessageTexts:
+    """Return the message for a voter who is marked for paper."""
+    return *ON_PAPER, if_wrong(contact)
+
+
+def if_not_you(contact: str) -> Text:
+    """Return whom to tell about a ballot that somebody else has cast in the voter's name."""
+    if contact:
+        return lazy(
+            "If you did not cast it, tell the election officers at once (%(contact)s), and also "
+            "somebody independent of them.",
+            contact=contact,
+        )
+    return lazy(
+        "If you did not cast it, tell the election officers at once, and also somebody "
+        "independent of them."
+    )
+
+
+def cast_elsewhere(contact: str) -> MessageTexts:
+    """Return the paragraphs about a voter's ballot that this browser has no receipt for."""
+    return _NOT_FROM_HERE, if_not_you(contact)
 
 
 def refusal(result: CastBallot, contact: str = "") -> MessageTexts:
@@ -121,6 +147,8 @@ def refusal(result: CastBallot, contact: str = "") -> MessageTexts:
     if result.outcome == CastBallotOutcome.ON_PAPER:
         title, *texts = on_paper(contact)
         return title, _NOT_CAST, *texts
+    if result.outcome == CastBallotOutcome.ALREADY_CAST:
+        return *VOTED, if_not_you(contact)
     if result.outcome == CastBallotOutcome.ELECTION_ANNULLED:
         return annulled(result.annulled_because)
     if result.outcome in _REFUSALS:

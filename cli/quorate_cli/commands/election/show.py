@@ -112,6 +112,11 @@ def mine(
         for entry, ends in zip(listed, times, strict=True)
     ]
     console.print_table(("election", "state", "voted", "end", *_local_heading(times)), rows)
+    if any(entry.voted or entry.on_paper for entry in listed):
+        console.print_note(
+            "note: if this shows a ballot that you did not cast, or paper that you did not ask "
+            "for, tell the election officers at once"
+        )
 
 
 def _my_election_json(entry: MyElection) -> dict[str, object]:

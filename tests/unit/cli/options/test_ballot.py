@@ -85,6 +85,7 @@ def test_a_second_ballot_is_refused_before_any_question(
     type_in(monkeypatch)
     _, err = club.ask(*VOTE, exit_code=3)
     assert "by an earlier command, or by somebody with your key" in err
+    assert "If you did not cast it, tell the election officers" in err
     assert "Question" not in err
 
 

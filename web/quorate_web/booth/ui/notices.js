@@ -64,6 +64,12 @@ export function newLink() {
   return make("p", { class: "new-link" }, live(() => _("No link or code that works?")), " ", way);
 }
 
+/** Return whom to tell about a ballot that somebody else has cast in the voter's name. */
+export function ballotHelp() {
+  if (!help.contact) return paragraph("voted.tell");
+  return paragraph("voted.tell-contact", { contact: help.contact });
+}
+
 /** Return whom to tell about a mark for paper that is wrong. */
 export const paperHelp = () => (help.contact ? paragraph("paper.wrong-contact", { contact: help.contact }) : paragraph("paper.wrong"));
 

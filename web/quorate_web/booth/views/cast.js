@@ -10,7 +10,7 @@ import { make } from "../ui/dom.js";
 import { saveBallot } from "../ui/downloads.js";
 import { _, keyForReason, live } from "../ui/i18n.js";
 import { showFinalStep, warnOnLeave } from "../ui/navigation.js";
-import { headingOf, newLink, paperHelp } from "../ui/notices.js";
+import { ballotHelp, headingOf, newLink, paperHelp } from "../ui/notices.js";
 import { OUTCOMES, Quorum } from "../voter/quorum.js";
 import { showDeleted } from "./deleted.js";
 import { showStatus } from "./status.js";
@@ -19,7 +19,7 @@ import { showStatus } from "./status.js";
 
 /** For each refusal, the keys of its heading and its paragraphs. @type {Record<number, string[]>} */
 const REFUSALS = {
-  [OUTCOMES.ALREADY_CAST]: ["cast.other", "cast.other-why", "cast.other-do"],
+  [OUTCOMES.ALREADY_CAST]: ["cast.other", "cast.other-why"],
   [OUTCOMES.ELECTION_ANNULLED]: ["cast.annulled", "cast.because"],
   [OUTCOMES.ELECTION_CLOSED]: ["cast.closed", "cast.late"],
   [OUTCOMES.ELECTION_NOT_OPEN]: ["wait.title", "cast.not-counted"],
@@ -101,7 +101,8 @@ function showOutcome({ ballot, result, doubt }, failure, store, notice) {
     const [heading, ...keys] = REFUSALS[result.outcome] ?? ["cast.refused", "cast.not-counted"];
     const reason = result.annulledBecause;
     const paragraphs = keys.map((key) => paragraph(keyForReason(reason, key), { reason }));
-    showFinalStep(title(heading), paragraphs, heading === "cast.replaced" && newLink(), result.outcome !== OUTCOMES.ALREADY_CAST && buttons);
+    const nextStep = result.outcome === OUTCOMES.ALREADY_CAST ? ballotHelp() : buttons;
+    showFinalStep(title(heading), paragraphs, heading === "cast.replaced" && newLink(), nextStep);
   } else {
     const isRateLimited = failure instanceof Unavailable && failure.status === 429;
     showFinalStep(

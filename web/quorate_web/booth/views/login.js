@@ -171,13 +171,10 @@ async function prepare(election, member) {
   const orders = await ordersOf(definition, voter.orderSeed);
   if (!voted && !deadline.isOver) return () => showBallot(visit, orders);
   // "Voted" is the server's unsigned claim, so it must not keep the voter from sending a ballot.
-  const dispute = fold(
-    "voted.not-me",
-    paragraph("voted.tell"),
-    !deadline.isOver && [paragraph("voted.anyway-why"), button("voted.anyway", () => showBallot(visit, orders), "plain")],
-  );
+  const voteAnyway = button("voted.anyway", () => showBallot(visit, orders), "plain");
+  const dispute = voted && !deadline.isOver && fold("voted.not-me", paragraph("voted.anyway-why"), voteAnyway);
   const subject = { definition, ballot: null, number, hasVoted: voted, key: voter.keys.ballot.publicKey };
-  return () => showStatus(subject, { extras: [backupOptions("voted.backup", visit), voted && dispute, others] });
+  return () => showStatus(subject, { extras: [backupOptions("voted.backup", visit), dispute, others] });
 }
 
 /**

@@ -16,7 +16,7 @@ import { make, verbatim } from "../ui/dom.js";
 import { saveBallot } from "../ui/downloads.js";
 import { keyFor, keyForReason, localized, translate } from "../ui/i18n.js";
 import { showFinalStep } from "../ui/navigation.js";
-import { headingOf, paperHelp } from "../ui/notices.js";
+import { ballotHelp, headingOf, paperHelp } from "../ui/notices.js";
 import { isVoteHidden } from "../ui/session.js";
 import { showDeleted } from "./deleted.js";
 import { nextLinks } from "./next.js";
@@ -64,6 +64,7 @@ export function showStatus(subject, { isFresh = false, notice, extras = [] } = {
     heading,
     verbatim("p", headingOf(definition), { class: "lead" }),
     notice,
+    hasVoted && [paragraph("voted.elsewhere"), ballotHelp()],
     monitor.summary,
     monitor.resultLink,
     isOnPaper && [paragraph("paper.only"), paperHelp()],

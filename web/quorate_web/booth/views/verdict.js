@@ -7,6 +7,7 @@ import { button, fold, paragraph } from "../ui/components.js";
 import { make, saveFile } from "../ui/dom.js";
 import { fileName } from "../ui/downloads.js";
 import { keyFor, localized } from "../ui/i18n.js";
+import { ballotHelp } from "../ui/notices.js";
 
 /** @typedef {import("../audit/record.js").Verdict} Verdict */
 
@@ -106,6 +107,7 @@ function renderWithoutSeed(subject, verdict, record) {
     isAlarm ? ALARM : { class: "receipt" },
     make("h3", {}, localized(verdict.findings.length ? "found.doubt" : outcome)),
     isOwn && paragraph("listed.limit"),
+    isOwn && !hasVoted && ballotHelp(), // otherwise the page begins with it
     Boolean(verdict.paper) && paragraph("listed.paper.limit"),
     isAlarm && renderFindings(subject, verdict, record),
   );

@@ -58,6 +58,7 @@ from quorate_web.site.views.elections import (
     find_my_election,
     needs_other_code,
 )
+from quorate_web.site.views.last_ballot import advice_on_ballot
 
 ID_BYTES = 16
 _NOT_THEIRS = {CastBallotOutcome.GROUP_NOT_ALLOWED, CastBallotOutcome.ELECTION_NOT_FOUND}
@@ -83,6 +84,8 @@ class BallotPage(Page):
     is_common: bool
     """Whether the questions look the same for every voter, so that they are rendered once."""
     voted: bool
+    advice: messages.MessageTexts = ()
+    """About the ballot that a new one would replace."""
     weight: int
     has_rare_weight: bool
     """Whether the totals of a count by weight could reveal this voter's vote."""
@@ -151,10 +154,18 @@ async def _show_own_ballot(ctx: RequestContext, mine: MyElection) -> Response:
         return ctx.show_message(*messages.on_paper(ctx.site.settings.contact), status=409)
     details = await ctx.site.elections.get(ctx.client, mine.election.name, mine.election)
     if refusal := messages.why_not_open(details):
-        return _show_not_open(ctx, details.election, refusal)
+        return _show_not_open(ctx, details.election, (*refusal, *_own_participation(ctx, mine)))
     if mine.voted and not details.definition.revote:
-        return ctx.show_message(*messages.VOTED, status=409)
+        return ctx.show_message(*messages.VOTED, *advice_on_ballot(ctx, mine), status=409)
     return await _show_ballot(ctx, details, mine=mine)
+
+
+def _own_participation(ctx: RequestContext, mine: MyElection) -> messages.MessageTexts:
+    """Return the paragraphs about a mark for paper, or a ballot that is not this browser's."""
+    if mine.on_paper:
+        return messages.NOTED_ON_PAPER, messages.if_wrong(ctx.site.settings.contact)
+    advice = advice_on_ballot(ctx, mine)
+    return (messages.IN_YOUR_NAME, *advice) if advice else ()
 
 
 def _show_not_open(
@@ -339,6 +350,7 @@ async def _show_ballot(
         errors=errors,
         is_common=not (ctx.filled or statements or is_shuffled),
         voted=mine.voted if mine else False,
+        advice=advice_on_ballot(ctx, mine) if mine else (),
         weight=mine.weight if mine else 0,
         has_rare_weight=mine is not None and not mine.has_common_weight,
     )

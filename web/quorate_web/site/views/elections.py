@@ -1,7 +1,7 @@
 """A voter's list of elections and meetings, and the next ballot that is due."""
 
 import asyncio
-from collections.abc import AsyncIterable, Sequence
+from collections.abc import AsyncIterable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from typing import NamedTuple
@@ -13,9 +13,11 @@ from quorate_client import ElectionState, QuorateError, Unauthenticated
 from quorate_client.meeting_models import MeetingState, MeetingSummary
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import MyElection
+from quorate_web.server.messages import MessageTexts
 from quorate_web.server.page import Page
 from quorate_web.server.request import RequestContext, page, redirect
 from quorate_web.server.session import Session
+from quorate_web.site.views.last_ballot import advice_on_ballot
 
 PAGE_SIZE = 1000
 NEXT_S = 3.0
@@ -60,6 +62,8 @@ class ElectionsPage(Page):
     """The elections that were announced before the voter was on the member list."""
     needing_other_code: Sequence[ElectionRow]
     is_signed_in: bool
+    advice: Mapping[str, MessageTexts]
+    """What to say about the voter's ballot, by the election's name."""
 
 
 @dataclass(frozen=True)
@@ -77,10 +81,10 @@ async def my_elections(ctx: RequestContext) -> Response:
     if ctx.session is None:
         return redirect("/")
     listing = await _list_for_all_logins(ctx, ctx.session)
-    return ctx.render_page(_elections_page(listing, is_signed_in=bool(ctx.signed_in)))
+    return ctx.render_page(_elections_page(ctx, listing))
 
 
-def _elections_page(listing: _Listing, *, is_signed_in: bool) -> ElectionsPage:
+def _elections_page(ctx: RequestContext, listing: _Listing) -> ElectionsPage:
     meeting_names = {meeting.name for meeting in listing.meetings}
     rows = list[ElectionRow]()
     excluded = list[ElectionRow]()
@@ -102,7 +106,8 @@ def _elections_page(listing: _Listing, *, is_signed_in: bool) -> ElectionsPage:
         over=sorted(over, key=lambda row: row.ends, reverse=True),
         excluded=excluded,
         needing_other_code=[row for row in locked if row.state in _NOT_OVER],
-        is_signed_in=is_signed_in,
+        is_signed_in=bool(ctx.signed_in),
+        advice={mine.election.name: advice_on_ballot(ctx, mine) for mine in listing.elections},
     )
 
 

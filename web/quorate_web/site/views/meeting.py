@@ -66,7 +66,8 @@ _ALSO_BLANK = lazy("You gave an answer and also chose blank. Remove one of them.
 _CAST_TEXTS = {
     "COUNTED": lazy("The ballot is counted."),
     "ALREADY_CAST": lazy(
-        "A ballot was cast already, perhaps on another device. Only that one counts."
+        "A ballot was cast already, perhaps on another device. Only that one counts. If you did "
+        "not cast it, tell the chair at once."
     ),
     "ELECTION_CLOSED": lazy("The vote was closed before this ballot arrived. It does not count."),
     "ELECTION_ANNULLED": lazy("This vote was annulled."),

@@ -25,10 +25,10 @@ from quorate_web.server.page import Page
 from quorate_web.server.request import Endpoint, RequestContext, page, redirect
 from quorate_web.server.session import RECEIPT_COOKIE, Session
 from quorate_web.site.views.elections import PAGE_SIZE, NextBallot, next_ballot
+from quorate_web.site.views.last_ballot import is_ballot_id, last_ballot
 
 WAS_CAST = {CheckBallotOutcome.COUNTED, CheckBallotOutcome.REPLACED}
 _MISSING = {CheckBallotOutcome.NOT_COUNTED, CheckBallotOutcome.NOT_COUNTED_YET}
-_BALLOT_ID = re.compile(r"[0-9a-f]{32,128}")
 _SEPARATORS = re.compile(r"[\s-]+")
 _RESTORED = lazy(
     "The voting system was restored from a backup during this election, which lost the ballots "
@@ -99,24 +99,9 @@ async def _inline_receipt(ctx: RequestContext, ballot: SavedBallot) -> Response 
 def _remember(
     ctx: RequestContext, response: Response, session: Session, ballot: SavedBallot
 ) -> None:
-    """Set the cookie that `_last_ballot` reads."""
+    """Set the cookie that `last_ballot` reads."""
     value = [ballot.election, ballot.ballot_id.hex(), ballot.voter]
     ctx.cookies.set_json(response, RECEIPT_COOKIE, value, until=session.ends + _RECEIPT_GRACE)
-
-
-def _last_ballot(ctx: RequestContext) -> SavedBallot | None:
-    """Return the ballot in the cookie, or None if there is none or another voter is logged in."""
-    match ctx.cookies.get_personal(ctx.request.cookies, RECEIPT_COOKIE):
-        case [str(election), str(ballot_id), str(voter)] if _is_ballot_id(ballot_id):
-            if ctx.session is not None and ctx.session.voter != voter:
-                return None
-            return SavedBallot(election, voter, bytes.fromhex(ballot_id))
-        case _:
-            return None
-
-
-def _is_ballot_id(text: str) -> bool:
-    return _BALLOT_ID.fullmatch(text) is not None and len(text) % 2 == 0
 
 
 def _last_ballot_view(
@@ -129,7 +114,7 @@ def _last_ballot_view(
     async def endpoint(ctx: RequestContext) -> Response:
         if ctx.request.method == "POST":  # a reload of the review page that page.js has replaced
             return redirect("/receipt")
-        saved = _last_ballot(ctx)
+        saved = last_ballot(ctx)
         if saved is None:
             return redirect("/check")
         ctx.choose_login(saved.election)
@@ -203,7 +188,7 @@ def parse_receipt(form: Form) -> SavedBallot | None:
     election = form.text("election")
     voter = form.text("voter")
     ballot_id = _SEPARATORS.sub("", form.value("ballot")).lower()
-    if not election or not voter or not _is_ballot_id(ballot_id):
+    if not election or not voter or not is_ballot_id(ballot_id):
         return None
     return SavedBallot(election, voter, bytes.fromhex(ballot_id))
 
@@ -245,6 +230,8 @@ async def _show_check_result(
     if checked.outcome == CheckBallotOutcome.COUNTED:
         return await _render_receipt(ctx, ballot, checked, fresh=fresh)
     texts = _why_not_counted(checked)
+    if checked.outcome == CheckBallotOutcome.REPLACED:
+        texts = (*texts, messages.if_wrong(ctx.site.settings.contact))
     if checked.outcome in _MISSING and await _was_restored(ctx, ballot.election):
         texts = (*texts, _RESTORED)
     return ctx.show_message(*texts, status=409)
