@@ -16,6 +16,7 @@ from quorate_office.recount.ballots import read_declared
 from quorate_office.recount.declaration import declare_candidates
 
 ROUNDS = 20
+COUNTED = ("question", "profile", "void")
 SIDE_COLUMNS = {
     "Hall": ["east", "west"],
     "Status": ["ok", "ok", "invalid"],
@@ -67,7 +68,7 @@ def test_changed_cell_changes_the_ballots_or_is_quoted(seed):
         except BallotFileError:
             continue
         compared += 1
-        is_same = (after.question, after.profile) == (before.question, before.profile)
+        is_same = all(getattr(after, name) == getattr(before, name) for name in COUNTED)
         quoted_values = {reading.value for reading in after.readings}
         assert not is_same or value in quoted_values, changed_rows
     assert compared >= 10

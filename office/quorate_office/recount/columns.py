@@ -8,6 +8,7 @@ question, and the group that names the declared candidates is read. A place is a
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, field
+from shlex import quote
 from typing import Literal, NamedTuple
 
 from quorate_counting.formats.model import (
@@ -137,7 +138,22 @@ def _select_below(
     _check_is_header(table.rows[: header_index + 1], group, question)
     columns = [column for column in all_columns if column not in ignored]
     rivals = [other for other in with_names if other is not group]
+    _check_no_candidate_apart(group, rivals, header.line)
     return Selection(table, header_index, columns, ignored, group, rivals)
+
+
+def _check_no_candidate_apart(group: Group, rivals: Sequence[Group], line: int) -> None:
+    """Raise BallotFileError if a candidate's only column is headed unlike the others'."""
+    for rival in rivals:
+        if group.shape != "choices" or rival.shape != "choices":
+            continue
+        for column, choice in zip(rival.columns, rival.numbers, strict=True):
+            if choice not in group.numbers and column.cells:
+                raise refusal(
+                    line,
+                    f"the column {excerpt(column.title)} is headed unlike the other candidates'; "
+                    f"correct that, or add --ignore {quote(column.title)}",
+                )
 
 
 def _list_columns(header: Row, rows: Sequence[Row]) -> list[Column]:
@@ -214,7 +230,8 @@ def _split_off_choice(heading: str, question: Question) -> tuple[str, int] | Non
     if choice is not None:
         return "", choice
     text = " ".join(heading.split())
-    for choice, name in enumerate(question.choices):
+    # One name may end with another, so the longest comes first.
+    for choice, name in sorted(enumerate(question.choices), key=lambda pair: -len(pair[1])):
         for ending in _CANDIDATE_ENDINGS:
             suffix = ending.format(name)
             if text[-len(suffix) :].casefold() == suffix.casefold():

@@ -166,6 +166,7 @@ def test_plurality_takes_the_top_of_declared_rankings(count):
         ("Cy,Di,Zed\nx,,x\n,x,\n", "'Zed' is not a declared candidate", "--ignore Zed"),
         ("Q [Cy],Q [Di],Q [Zed]\nx,,x\n,x,\n", "'Q [Zed]' is not a declared", "--candidate Zed"),
         ("Board,\nCy,Zed\nCy,Zed\nDi,Zed\n", "--unheaded ignore", "--unheaded ignore"),
+        ("Q [Cy],Q [Di],Ann Archer\nx,,x\n,x,\n", "headed unlike", "--ignore 'Ann Archer'"),
         ("Board,Votes\nCy,3\nDi,9\n", "add --weight Votes", "--weight Votes"),
         ("Board,Chair\nCy,Di\nDi,Di\n", "--question TEXT", "--question Chair"),
         ("Board\nZed\nZed\n", "no column has the declared names", "--candidate Zed"),
@@ -173,7 +174,7 @@ def test_plurality_takes_the_top_of_declared_rankings(count):
         ("Board,Weight\nCy,1.200\nDi,2\nAnn Archer,3\n", "--decimal-mark", "--decimal-mark comma"),
         (xlsx({"A": [["Board"], ["Cy"]], "B": [["Board"], ["Di"]]}), "--sheet NAME", "--sheet B"),
     ],
-    ids=range(11),
+    ids=range(12),
 )
 def test_doubtful_declared_sheet_is_refused_until_the_advice_is_followed(
     count, sheet, problem, remedy
