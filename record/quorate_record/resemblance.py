@@ -7,7 +7,7 @@ review invalid and enters no count, since it needs Unicode's tables, which diffe
 2. A spelling is *part* of a name if each of its words is another word of that name. A word may be
    an initial, but not all of them. One word may have a typo.
 3. A typo never changes a word's first or last letter, unless it swaps two letters. So Paula is not
-   Paul, and Jenny is not Penny.
+   Paul, and Jenny is not Penny. A word with a digit has no typos.
 4. A spelling is *unlike* the name that it counts for if neither rule 1 nor rule 2 holds, or if it
    is as close to another candidate. Nicknames are unlike too: a needless warning costs little.
 
@@ -24,6 +24,7 @@ from quorate_proto.signing.folding import fold, spell_out
 _MIN_LETTERS_TO_SWAP = 4  # Amy and May
 _MIN_LETTERS_TO_DROP = 4
 _MIN_LETTERS_TO_REPLACE = 6  # Maria and Marta
+_DIGITS = frozenset("0123456789")
 
 
 class Closeness(IntEnum):
@@ -139,6 +140,8 @@ def _is_part(words: Sequence[str], name_words: Sequence[str]) -> bool:
 
 def _is_typo(one: str, other: str) -> bool:
     """Return whether two different words differ by one slip of the finger (rule 3)."""
+    if not _DIGITS.isdisjoint(one + other):  # unit 1203 is not unit 1023
+        return False
     short, long = sorted((one, other), key=len)
     inner_positions = range(1, len(long) - 1)
     if len(short) < len(long):

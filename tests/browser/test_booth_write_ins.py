@@ -16,8 +16,14 @@ from quorate_counting.doubts import Doubts, assess
 from quorate_counting.paper import complete, offered
 from quorate_counting.write_ins import CountInput, list_spellings, recount, with_new_names
 from quorate_counting.written_names import check_name, tidy_name, with_written, with_written_votes
+from quorate_proto.signing.folding import fold, spell_out
+from quorate_record.audit.audit import audit
+from quorate_record.formats import archive
+from quorate_record.resemblance import find_look_alikes, find_unlike
 from support.browsers.booth import Booth, BoothError, serving
+from support.samples.spellings import ALIKE, UNLIKE
 from support.sealed import written_in
+from support.sealed.insiders import forge
 from support.trust.versions import FOLDER
 
 pytestmark = pytest.mark.long
@@ -32,10 +38,11 @@ COUNT = """
 const { countReviewed, withNewNames } = await import("/counting/write_ins.js");
 const people = ([voters, weight]) => ({ voters: BigInt(voters), weight: BigInt(weight) });
 async function judge(question, result, given) {
-  const { undecided, papers, disputed } = await t.assess(withNewNames(question, result), result, {
+  const extended = withNewNames(question, result);
+  const { undecided, papers, disputed, voided } = await t.assess(extended, result, {
     withheld: people(given.withheld), papers: people(given.papers),
     disputed: people(given.disputed), isPaperDone: given.is_paper_done, disputedMarks: 0n });
-  return [result, Boolean(undecided), papers, disputed];
+  return [result, Boolean(undecided), papers, disputed, voided, undecided === "write-ins"];
 }
 return JSON.stringify(await Promise.all(JSON.parse(given.cases).map(async (each) => {
   const question = t.question(each.question, "q");
@@ -170,7 +177,9 @@ def judged(question: Question, result, doubts: Doubts) -> list[object]:
     shown, disputes = assess(with_new_names(question, result), result, doubts, weighted=True)
     is_undecided = shown.decision == "undecided"
     papers = shown.papers.could_change
-    return [result.as_json(question), is_undecided, papers, disputes.could_change]
+    written = shown.write_ins
+    causes = [written.void_could_change, written.could_change_alone]
+    return [result.as_json(question), is_undecided, papers, disputes.could_change, *causes]
 
 
 def random_case(rng: random.Random):
@@ -230,6 +239,46 @@ def test_counts_reviews_and_doubts_are_those_of_python(booth: Booth, size: int) 
     for (case, expected), results in zip(pairs, json.loads(found), strict=True):
         assert results == expected, json.dumps(case)
     assert {reviewed is None for _, (_, reviewed) in pairs} == {True, False}
+
+
+def test_names_resemble_each_other_as_in_python(booth: Booth) -> None:
+    texts = sorted({text for pair in (*ALIKE, *UNLIKE) for text in pair})
+    pairs = [list(pair) for pair in product(texts, repeat=2)]
+    for letter in map(chr, range(0xC0, 0x2B0)):
+        for plain in (fold(letter), spell_out(letter)):
+            if plain.isascii():
+                pairs.append([f"{letter}x", f"{plain}x"])
+    rivals = ["Tom Park", "Ann"]
+    found = booth.run(
+        """const { findLookAlikes, findUnlike } = await import("/audit/resemblance.js");
+        return JSON.parse(given.pairs).map((pair) => [
+          findUnlike(given.rivals, new Map([pair])).size,
+          findLookAlikes([], pair).length,
+        ]);""",
+        pairs=json.dumps(pairs),
+        rivals=rivals,
+    )
+    for pair, counts in zip(pairs, found, strict=True):
+        unlike = find_unlike(rivals, dict([pair]))
+        assert counts == [len(unlike), len(list(find_look_alikes([], pair)))], pair
+
+
+def test_audit_lists_the_spellings_as_in_python(booth: Booth) -> None:
+    review = written_in.reviews(written_in.REVIEW | {"chair": {"Zoe Park": "Ann"}})
+    records = [forge({"announcement": written_in.DEE, "publish": review}, **written_in.WRITTEN)]
+    records += [file.read_bytes() for file in sorted(FOLDER.glob("version-6*.qrecord"))]
+    for record in records:
+        found = booth.run(
+            """const { spellings } = await t.verifyElection(given.record);
+            return spellings.flat().map(({ spelling, votes, name, isUnlike }) =>
+              [spelling, Number(votes), name || null, isUnlike]);""",
+            record=record,
+        )
+        report, _ = audit(archive.read(record))
+        assert found == [
+            [entry.spelling, entry.votes, entry.counts_for, entry.unlike]
+            for entry in report.write_ins
+        ]
 
 
 @pytest.mark.parametrize("name", ["nodes review write-ins", "a review invents votes"])

@@ -258,7 +258,6 @@ def test_a_phone_casts_a_written_name_in_secret_and_checks_its_review(
     eventually(is_counted, "the phone shows the signed result")
     site.office(lambda client: client.review_write_ins(vote, {"chair": {"zoe park": "Zoe Park"}}))
     expect(page.locator(".winners li")).to_have_text(["Zoe Park"])
-    page.get_by_text("Did you write in a name?").click()
     expect(page.locator(".vote-check")).to_contain_text("“zoe park” counts for Zoe Park.")
     assert not window.complaints
     window.context.close()

@@ -292,12 +292,6 @@ def test_a_dishonest_key_holder_is_caught_by_the_voter(club, monkeypatch, cheat,
 
 @pytest.mark.extended
 def test_a_voter_who_writes_a_name_learns_how_it_counts(club):
-    def ask(page):
-        says(page, COUNTED)
-        assert "“" not in page.locator(".vote-check").text_content()
-        page.get_by_text("Did you write in a name?").click()
-        return page.locator(".vote-check")
-
     club.invite("chair", question=CHAIR)
     spellings = ["Zoë Park", "park, zoe", "<b>Nobody"]
     writers = [club.vote(member, "Somebody else", name) for member, name in enumerate(spellings)]
@@ -315,15 +309,18 @@ def test_a_voter_who_writes_a_name_learns_how_it_counts(club):
     office(lambda client: client.review_write_ins("chair", accepted))
     eventually(lambda: "Zoë Park" in page.request.get(unreviewed).text(), "the site has the review")
     page.reload()
-    expect(ask(page)).to_contain_text("“park, zoe” counts for Zoë Park.")
+    first_sentence = ".vote-check p >> nth=0"
+    expect(page.locator(first_sentence)).to_have_text(
+        "Your vote for “park, zoe” counts for Zoë Park."
+    )
     assert not barriers(page, "check/written", "phone")
     for member, window, text in (
-        (2, writers[2], "“<b>Nobody” was declared"),
-        (3, loyal, "no name"),
+        (2, writers[2], "Your vote for “<b>Nobody” was declared void"),
+        (3, loyal, COUNTED),
     ):
         window.open(club.link(member)).get_by_role("link", name="See the result").click()
-        window.page.locator(".outcome").wait_for()
-        expect(ask(window.page)).to_contain_text(text)
+        expect(window.page.locator(first_sentence)).to_contain_text(text)
+    assert COUNTED not in writers[2].page.locator(".vote-check").inner_text()
 
     def rename(route):
         true = route.fetch()
@@ -336,7 +333,7 @@ def test_a_voter_who_writes_a_name_learns_how_it_counts(club):
     main = page.locator("main")
     expect(main).to_contain_text("after the review: Zoë Park 2.Void write-in votes: 1.")
     expect(main).to_contain_text("Zoë Park wins")
-    assert "Nobody" not in page.locator(".answer").inner_text()
+    expect(page.locator(".spellings tr", has_text="<b>Nobody")).to_contain_text("Nobody: void")
     assert not barriers(page, "check/verify-write-ins", "phone")
 
 

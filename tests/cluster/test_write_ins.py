@@ -16,6 +16,7 @@ from quorate_client import (
     VoterKey,
     validation,
 )
+from quorate_client.sealed.files import read_sealed_ballot
 from quorate_client.sync import download_record
 from quorate_counting import Question
 from quorate_counting.definition import Definition
@@ -23,14 +24,15 @@ from quorate_office.publishing import find_publication
 from quorate_office.sealed.actions import confirmation, publication
 from quorate_record.audit.audit import audit
 from quorate_record.formats import archive
+from quorate_record.voters.verify import verify
 from support.nodes.cluster import LocalCluster
 from support.sealed import on_nodes
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 CHAIR = Question("chair", "Who shall chair?", ("Ann",), "plurality", write_ins=True)
-ANSWERS = ([0], [0], ["Zoe Park"], ["zoe"], ["Z. Park"], ["Mickey"])
-ACCEPTED = {"chair": dict.fromkeys(("Zoe Park", "zoe", "Z. Park"), "Zoë Park")}
+ANSWERS = ([0], [0], ["Zoe Park"], ["zoe"], ["Zozo"], ["Mickey"])
+ACCEPTED = {"chair": dict.fromkeys(("Zoe Park", "zoe", "Zozo"), "Zoë Park")}
 NAMES = [f"voter{number}" for number in range(len(ANSWERS))]
 
 
@@ -60,10 +62,12 @@ def review(client, name):
     """Review an undecided election's write-ins, and check what each step shows."""
     assert client.get_undecided(name) == ["chair"]
     spellings = [(entry.spelling, entry.votes) for entry in client.list_write_ins(name)]
-    assert spellings == [("Mickey", 1), ("Z. Park", 1), ("Zoe Park", 1), ("zoe", 1)]
+    assert spellings == [("Mickey", 1), ("Zoe Park", 1), ("Zozo", 1), ("zoe", 1)]
     signed = client.get_results(name).result
     with pytest.raises(InvalidRequest, match="on no ballot"):
         client.review_write_ins(name, {"chair": {"Yan": "Yan"}})
+    with pytest.raises(InvalidRequest, match="only another spelling"):  # nodes would accept it
+        client.review_write_ins(name, {"chair": {"Zoe Park": "Zoë Park", "zoe": "ZOË PARK"}})
     preview = client.preview_write_ins(name, ACCEPTED)
 
     action_id = bytes(15) + name[:1].encode()
@@ -75,6 +79,7 @@ def review(client, name):
     results = client.get_results(name)
     assert (results.result, results.write_ins) == (signed, preview)
     assert client.get_undecided(name) == []
+    assert (results.unlike_votes, results.unlike_at_most) == ({"chair": {"Zoë Park": 1}}, False)
 
 
 def assert_zoe_has_won(client, name):
@@ -105,6 +110,8 @@ def test_ordinary_ballots_stay_until_the_review_and_its_result_outlasts_them(cli
 
     assert client.delete_election("plain").outcome == ActionOutcome.DONE
     assert_zoe_has_won(client, "plain")
+    [result] = find_publication(client, "plain").results
+    assert (result.write_ins.unlike, result.write_ins.unlike_at_most) == ((0, 4), True)
 
 
 def test_secret_ballot_is_confirmed_only_after_the_review(client, voters, tmp_path):
@@ -131,6 +138,10 @@ def test_secret_ballot_is_confirmed_only_after_the_review(client, voters, tmp_pa
 
     on_nodes.set_peers(client, "sealed", SealedStage.FINAL)
     assert_zoe_has_won(client, "sealed")
-    report, _ = audit(archive.read(download_record(client, election_hash)))
+    report, record = audit(archive.read(download_record(client, election_hash)))
     assert not report.findings
     assert "write-in votes: 4 (3 moved to Zoë Park, 1 voided)" in report.results[0]
+
+    ballot = read_sealed_ballot(tmp_path / "voter4")
+    first_line = next(verify(ballot, 5, record, report).lines())
+    assert first_line == 'Your vote for "Zozo" counts for Zoë Park.'

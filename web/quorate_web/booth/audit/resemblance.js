@@ -76,6 +76,7 @@ function isPart(words, nameWords) {
 
 /** @param {string} one @param {string} other */
 function isTypo(one, other) {
+  if (/[0-9]/.test(one + other)) return false;
   const [short, long] = [[...one], [...other]].sort((a, b) => a.length - b.length);
   const innerPositions = [...long.keys()].slice(1, -1);
   if (short.length < long.length) {
