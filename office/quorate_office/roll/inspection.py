@@ -92,6 +92,11 @@ class Column(NamedTuple):
         return any(value.seems_lapsed for value in self.values)
 
     @property
+    def value_count(self) -> int:
+        """The number of its `values`. The fewer they are, the likelier it is a status."""
+        return len(self.values)
+
+    @property
     def may_have_languages(self) -> bool:
         """Whether its heading means "language", or its cells name several languages."""
         cells = [*self.sample, *(value.spellings[0] for value in self.values)]
@@ -199,8 +204,9 @@ def inspect_member_list(
     _add_guessed_fields(header, rows, fields, path)
     suggested = suggest_columns(header, rows, fields)
     likely_fields = fields | suggested
-    if rows and "name" not in likely_fields:  # or a short list's names would pass for statuses
-        likely_fields["name"] = guess_fields(rows).get("name", [])[:1]
+    first_cells = {row.text([0]) for row in rows}
+    if "name" not in likely_fields and len(first_cells - {""}) == len(rows):
+        likely_fields["name"] = [0]  # or a short list's names would be offered as statuses
     columns = _describe_columns(header, rows, likely_fields)
 
     has_weights = "weight" in likely_fields or any(possible_weights(header, rows, fields))

@@ -248,7 +248,7 @@ def test_former_members_are_named_and_left_out_until_their_box_is_ticked(desk):
 def test_columns_that_may_decide_a_vote_are_not_skipped_in_silence(desk):
     columns = upload(desk, "Name,Plots,Voting rights\nAl,1,yes\nBo,1,yes\nCy,3,no\n")
     plan = words(accept(desk, columns))
-    assert "Plots 3 (1) , 1 (2) Not used Voting rights no (1) , yes (2) Not used" in plan
+    assert "Plots 3 (1), 1 (2) Not used Voting rights no (1), yes (2) Not used" in plan
     assert "Line 4:" in plan
 
 
@@ -291,6 +291,12 @@ def test_import_without_the_columns_page_leaves_values_unseen_until_the_officer_
     assert UNSEEN in columns.text
     assert "There is nothing to change" in accept(desk, columns).text
     assert "There is nothing to change" in upload(desk, ORDERS).text
+
+
+def test_status_before_an_unknown_column_of_names_is_offered(desk):
+    columns = upload(desk, "Order,Who\nValid,Al\nValid,Bo\nRefunded,Cy\n")
+    filled = untick(columns, "Refunded") | {"column-name": ["Who"]}
+    assert "Import 2 members" in desk.post("/roll/look", data=filled).text
 
 
 def test_unseen_columns_are_not_folded_and_need_no_heading(desk):
