@@ -132,7 +132,7 @@ def test_every_error_in_a_list_is_translated() -> None:
         "BEA,g,,,",
         "Cyn,g,,12,",
         "Dea,g,,,,too many",
-        "Ida\u200b,g,,,",
+        "Ida\u3164,g,,,",
         f"{'x' * 300},g,,,",
         "M\u0430x,g,,,",
         "Old,h,,,",
