@@ -73,6 +73,7 @@ def declare_by_election(path: Path, wanted: str, flags: Collection[str]) -> "Dec
 
     Raises a usage error, or LocalError for the file.
     """
+    from quorate_cli.options.actions import print_warnings  # noqa: PLC0415
     from quorate_office.election_toml import read_election_file  # noqa: PLC0415
     from quorate_office.recount.declaration import declare_question  # noqa: PLC0415
 
@@ -80,8 +81,10 @@ def declare_by_election(path: Path, wanted: str, flags: Collection[str]) -> "Dec
         if flag in flags:
             reason = "the election file decides this; omit the option, or change the file"
             raise typer.BadParameter(reason, param_hint=flag)
+    written = read_election_file(path)
+    print_warnings(written.warnings)
     try:
-        declaration = declare_question(read_election_file(path).definition, wanted)
+        declaration = declare_question(written.definition, wanted)
     except QuestionError as error:
         raise usage_error(error) from error
     if "--casting-vote" in flags and not declaration.question.casting_vote:

@@ -347,7 +347,7 @@ class _SheetReader:
         if layout.weight and not self._read_options.decimal_mark:
             content.ambiguous_weight = find_ambiguous_weight(layout.weight.cells)
         content.warnings += self._check_stated_totals(layout, ballots, content.weighted)
-        content.warnings += self._check_repeated_identifiers(layout.identifiers, ballots)
+        content.warnings += warn_of_repeated_identifiers(layout.identifiers, self._rows)
         content.warnings += self._check_unsubmitted_rows(layout)
         if self._table.hides_rows:
             content.warnings.append("the workbook has hidden rows, which are read like the others")
@@ -812,22 +812,21 @@ class _SheetReader:
                     "never submitted, but it is counted; delete such rows unless they are votes"
                 )
 
-    def _check_repeated_identifiers(
-        self, columns: Sequence[Column], ballots: Sequence[list[str]]
-    ) -> Iterator[str]:
-        """Warn if a voter's number, name or address is on several ballots."""
-        for column in columns:
-            ballots_by_identifier = Counter(map(str.casefold, column.cells.elements()))
-            if len(ballots_by_identifier) < ballots_by_identifier.total():
-                lines = [
-                    row.line
-                    for row, cells in zip(self._rows, ballots, strict=True)
-                    if ballots_by_identifier[cells[column.index].casefold()] > 1
-                ]
-                yield (
-                    f"{name_lines(lines)}: the same {excerpt(column.title)} is on several ballots, "
-                    "and all are counted; check that nobody voted twice"
-                )
+
+def warn_of_repeated_identifiers(columns: Sequence[Column], rows: Sequence[Row]) -> Iterator[str]:
+    """Warn if a voter's number, name or address is on several ballots."""
+    for column in columns:
+        ballots_by_identifier = Counter(map(str.casefold, column.cells.elements()))
+        if len(ballots_by_identifier) < ballots_by_identifier.total():
+            lines = [
+                row.line
+                for row in rows
+                if ballots_by_identifier[row.text([column.index]).casefold()] > 1
+            ]
+            yield (
+                f"{name_lines(lines)}: the same {excerpt(column.title)} is on several ballots, "
+                "and all are counted; check that nobody voted twice"
+            )
 
 
 def _meaning_of_zero(header: Row, read_options: ReadOptions) -> Marks | None:

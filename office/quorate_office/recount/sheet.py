@@ -4,7 +4,6 @@
 2. Every other column is named in a warning, and its values are in the table of readings.
 """
 
-from collections import Counter
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
@@ -24,7 +23,7 @@ from quorate_counting.formats.model import (
     refusal,
 )
 from quorate_counting.formats.rank_rules import name_lines
-from quorate_counting.formats.sheet import MAX_COLUMNS, find_remarks
+from quorate_counting.formats.sheet import MAX_COLUMNS, find_remarks, warn_of_repeated_identifiers
 from quorate_counting.formats.sheet_cells import NO_MARK, SPOILT, CellReader
 from quorate_counting.formats.sheet_layout import (
     Column,
@@ -43,6 +42,7 @@ from quorate_office.recount.columns import Selection, names_candidates, select_q
 from quorate_office.recount.declaration import Declaration
 
 _SAMPLE_ROWS = 200
+_DASHES = {"", "-", "--", "\u2013", "\u2014"}
 _MAX_STRANGERS = 100
 """A column with more different texts has comments, and no forgotten candidates."""
 
@@ -78,10 +78,6 @@ def read_declared_sheet(
         warnings.append(f"{name_lines(totals)}: not read, as it seems to be a total or a remark")
     table = replace(selection.table, rows=[header, *rows])
     sheet = read_table([question], table, sheet_options)
-    if sheet.header.line != header.line:
-        raise refusal(
-            sheet.header.line, "this looks like another header; keep one table in a sheet"
-        )
 
     warnings += sheet.warnings
     warnings += _warn_of_columns(selection, sheet, question)
@@ -259,6 +255,7 @@ def _leave_out_others(
             weight=options.weight,
             empty=empty,
             as_marked=True,
+            starts_with_header=True,
         )
         try:
             Headings([question]).columns(header, [], sheet_options)
@@ -350,21 +347,14 @@ def _warn_of_columns(
         yield f"there is no column for {listing(missing)}, who got no votes here"
     for rival in selection.rivals:
         yield f"{excerpt(rival.label)} has declared names too, but is not counted"
-    for column in selection.columns:
-        if column in selection.group.columns or not identifies_ballots(column):
-            continue
-        ballots_by_identifier = Counter(map(str.casefold, column.cells.elements()))
-        if len(ballots_by_identifier) == ballots_by_identifier.total():
-            continue
-        rows = selection.table.rows[selection.header_index + 1 :]
-        lines = [
-            row.line
-            for row in rows
-            if ballots_by_identifier[row.text([column.index]).casefold()] > 1
-        ]
+    rows = selection.table.rows[selection.header_index + 1 :]
+    side_columns = [column for column in selection.columns if column not in selection.group.columns]
+    yield from warn_of_repeated_identifiers(list(filter(identifies_ballots, side_columns)), rows)
+    dashed_lines = [row.line for row in rows if len(row.cells) > 1 and set(row.cells) <= _DASHES]
+    if dashed_lines:
         yield (
-            f"{name_lines(lines)}: the same {excerpt(column.title)} is on several ballots, and "
-            "all are counted; check that nobody voted twice"
+            f"{name_lines(dashed_lines)}: the row has only dashes, and is counted as a blank "
+            "ballot; delete it if it is no ballot"
         )
     if "member" in sheet.roles:
         yield f"not read: {excerpt(sheet.header.text([sheet.roles['member']]))}"

@@ -153,6 +153,12 @@ def test_rules_for_irregular_ranks_apply_to_declared_sheets(count):
     )
 
 
+@pytest.mark.parametrize("overvote", ["overvote", "Di;Ann Archer"])
+def test_an_overvoted_rank_follows_the_rule_in_a_declared_sheet(count, overvote):
+    out, _ = count(f"Rank 1,Rank 2\nCy,{overvote}\nCy,\nCy,Di\n", f"{CHAIR} --overvote void")
+    assert "2 valid votes, 0 blank, 1 void" in out
+
+
 def test_plurality_takes_the_top_of_declared_rankings(count):
     report = counted(count, "Rank 1,Rank 2\nCy,Di\nCy,\nDi,Cy\n", f"--method plurality {DECLARED}")
     assert report["result"]["counts"] == [0, 0, 2, 1]
@@ -213,6 +219,15 @@ def test_input_that_does_not_fit_a_declaration_is_refused(
     count, sheet, options, exit_code, problem
 ):
     assert problem in count(sheet, options, exit_code=exit_code)[1]
+
+
+def test_declared_sheet_gets_warnings_about_doubtful_rows(count):
+    out, err = count("Voter ID,Cy,Di\n-,-,-\n7,x,\n,,\n7,,x\n", BOARD)
+    assert "2 valid votes, 1 blank" in out
+    assert "line 2: the row has only dashes" in err
+    assert "(3, 5): the same 'Voter ID' is on several ballots" in err
+    assert "no column for 'Ann Archer', 'Tom Reed, Jr.'" in err
+    assert "2 valid votes, 1 blank" in count("Cy,Di\nx,\n,\n,x\n", BOARD)[0]
 
 
 def test_notes_without_a_heading_do_not_stop_a_declared_count(count):
