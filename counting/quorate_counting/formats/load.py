@@ -11,7 +11,7 @@ from dataclasses import replace
 from quorate_counting.answer_words import meaning_of
 from quorate_counting.answers import (
     EQUAL_RANK,
-    Answer,
+    ListedAnswer,
     Profile,
     is_wide,
     pack,
@@ -383,7 +383,7 @@ def _rankings_to_choices(question: Question, rankings: Profile) -> Profile:
     return profile
 
 
-def _take_top_choices(ranks: Answer, most: int) -> tuple[int, ...]:
+def _take_top_choices(ranks: ListedAnswer, most: int) -> tuple[int, ...]:
     """Return the choices of the top ranks, for as long as a whole rank fits within `most`."""
     top_choices: tuple[int, ...] = ()
     for rank in ranks:

@@ -9,12 +9,12 @@ Readers pack what a ballot says, and `load` calls `apply_vote_limits` for every 
 
 from collections import Counter, defaultdict
 from collections.abc import Sequence
-from typing import cast
 
-from quorate_counting.answers import pack, unpack
+from quorate_counting.answers import pack, unpack_with_names
 from quorate_counting.formats.model import WHOLE_FILE, FileContent, ReadOptions, refusal
 from quorate_counting.formats.rank_rules import name_lines
 from quorate_counting.questions import MAX_SEATS, YES_GRADE, Question
+from quorate_counting.written_names import split_answer
 
 _TOO_MANY_VOTES = MAX_SEATS + 1
 """More votes than any voter has. It stands for all higher numbers, which fit into no byte."""
@@ -43,7 +43,9 @@ def apply_vote_limits(
     void_by_excess = Counter[str]()
     lines_by_excess = defaultdict[str, list[int]](list)
     for packed in list(profile):
-        excess = _describe_excess(question, cast("Sequence[int]", unpack(question, packed)))
+        # Only an election file allows written names, and its rules have checked their votes.
+        scores, _ = split_answer(unpack_with_names(question, packed))
+        excess = _describe_excess(question, scores)
         if excess:
             void_by_excess[excess] += profile.pop(packed)
             lines_by_excess[excess] += content.lines_by_answer.get(packed, ())

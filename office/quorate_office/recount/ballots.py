@@ -231,7 +231,8 @@ class _BallotCollector:
             chosen, names = split_answer(marks)
             if len(set(chosen)) < len(chosen):
                 self._report.add("a candidate is named twice, and gets one vote", lines)
-            answer = (*sorted(set(chosen)), *names)
+            entries: tuple[int | str, ...] = (*sorted(set(chosen)), *names)
+            answer = entries
 
         if self._declaration.is_from_election:
             if problem := check(question, answer):

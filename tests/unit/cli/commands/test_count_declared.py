@@ -265,6 +265,14 @@ def test_weighted_election_needs_weights_and_rules_of_one_figure(count):
     assert "both voters and their weights" in err
 
 
+def test_cumulative_votes_for_written_names_are_counted_as_not_reviewed(count):
+    Path("agm.toml").write_text(ELECTION.replace("min = 2", 'method = "cumulative"'))
+    sheet = "Ann,Ben,Write-in\n2,,\n1,,Zoe = 1\n,2,\n2,,Zoe = 1\n"
+    out, _ = count(sheet, "--election agm.toml --question board")
+    assert "not reviewed: 1." in out
+    assert "1 void" in out
+
+
 def test_written_names_stay_with_their_question(count):
     chair = '[[questions]]\nid = "chair"\ntext = "Chair?"\nchoices = ["Di"]\nwrite_ins = true\n'
     Path("agm.toml").write_text(f"{ELECTION}{chair}")
