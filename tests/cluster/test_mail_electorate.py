@@ -188,7 +188,7 @@ def test_result_mail_says_whether_a_ballot_stands_in_the_readers_name(officer, c
     officer.type("paper", "mark", "board", "Ben")
     client.close_election("board")
     Path("papers.csv").write_text("q1\nBo\n")
-    officer.type("paper", "enter", "board", "papers.csv", "--yes")
+    officer.type("paper", "enter", "board", "papers.csv", "--teller=Tia", "--teller=Tom", "--yes")
     eventually(lambda: client.get_results("board").result, "the result")
     newly_mailed(server, officer, "results", "board")
     assert "A ballot was cast in your name. If you did not vote, tell" in last_text(server, "Ada")
