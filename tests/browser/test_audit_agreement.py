@@ -211,6 +211,17 @@ def test_both_accept_the_same_definitions(booth: Booth) -> None:
         {"questions": [written | {"min": least, "max": most}], "padded": padded, "version": 5}
         for least, most, padded in product((1, 5), (1, 2, 5, 6), (128, 192, 256, 320))
     ]
+    kinds = [
+        {},
+        {"method": "cumulative"},
+        {"choices": []},
+        {"choices": ["A"], "none_of_the_above": "A"},
+    ]
+    changes += [
+        {"questions": [written | {"min": 1, "max": 2} | kind], "padded": padded, "version": version}
+        for kind, padded, version in product(kinds, (256, 320), (5, 6))
+    ]
+    changes += [{"version": 6}]
     changes += [{"padded": 64}, {"padded": 130}, {"groups": ["b", "a"]}, {"opens": usual["ends"]}]
     changes += [{"questions": questions[:2]}, {"classes": usual["classes"][::-1]}]
     units = ["0.001", "0.5", "0.0000000001", "1/1", "1/1000", "1/1000000000", "1/3\n", "", 1]

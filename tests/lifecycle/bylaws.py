@@ -6,7 +6,7 @@ The *totals* count each candidate's votes or yes votes under their name, and voi
 """
 
 from collections import Counter
-from itertools import combinations, product
+from itertools import combinations, combinations_with_replacement, product
 from typing import NamedTuple
 
 SEATS = 2
@@ -202,6 +202,51 @@ class WriteIns(NamedTuple):
             self.outcomes(everybody, totals + Counter({name: weight})) != counted
             for name in everybody
         )
+
+
+class Spread(tuple):
+    """An answer with write-ins that has each name once for each of its cumulative votes."""
+
+    __slots__ = ()
+
+
+class CumulativeWriteIns(WriteIns):
+    """A voter has two votes, and may give either or both to a written name."""
+
+    __slots__ = ()
+    method = "cumulative"
+
+    def __str__(self):
+        return "cumulative, with write-ins"
+
+    def answers(self, candidates):
+        names = [*candidates, *sorted(MEANINGS)]
+        spreads = [*combinations(names, 1), *combinations_with_replacement(names, SEATS)]
+        return list(map(Spread, spreads))
+
+    @property
+    def excess(self):
+        return Spread(("Oak", "Yewe", "Yewe"))
+
+    def totals(self, _candidates, answer, weight):
+        chosen, spellings = self.split(answer)
+        if self.is_reviewed:
+            meant = [MEANINGS[spelling] for spelling in spellings if MEANINGS[spelling]]
+        else:
+            meant = ["unreviewed"] * len(spellings)
+        votes = Counter(chosen + meant or [None])
+        return Counter({name: count * weight for name, count in votes.items()})
+
+    def typed(self, candidates, answer):
+        _, spellings = self.split(answer)
+        boxes = " ".join(str(answer.count(name) or "-") for name in candidates)
+        written = [f"{spelling} = {votes}" for spelling, votes in Counter(spellings).items()]
+        return " + ".join([boxes, *written])
+
+    def could_change(self, candidates, totals, weight):
+        """`weight` has the written votes once, and each uncounted paper has two votes."""
+        papers = weight - totals["unreviewed"]
+        return super().could_change(candidates, totals, weight + papers)
 
 
 RULES = Cumulative(), Cumulative(votes=4, max_per_candidate=3), YesLimit(), YesLimit(max_yes=1)

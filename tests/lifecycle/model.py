@@ -192,7 +192,8 @@ class Election:
             opened, _ = self._open_ballots()
             for choice, weight in opened:
                 _, spellings = self.rule.split(choice or ())
-                votes.update(dict.fromkeys(spellings, weight))
+                for spelling in spellings:
+                    votes[spelling] += weight
         return votes
 
     @property

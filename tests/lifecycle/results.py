@@ -76,9 +76,8 @@ def _check_json(election, text, form):
     document = json.loads(text)
     votes, withheld = election.count()
     [question] = document["result"]["questions"]
-    if (
-        not election.rule or election.rule.has_write_ins
-    ):  # only a question where voters choose has this summary
+    # Only a question where voters choose has this summary.
+    if not election.rule or election.rule.method == "plurality":
         counts = {row["choice"]: row["count"] for row in document["counts"]}
         assert counts == votes, f"{form} counts {counts} in {election}, and not {votes}"
     signed = replace(election, is_reviewed=False)

@@ -7,11 +7,12 @@ import json
 import re
 import secrets
 from base64 import b32encode
+from collections import Counter
 from functools import partial
 from itertools import chain
 from urllib.parse import unquote_plus
 
-from lifecycle.bylaws import WriteIns
+from lifecycle.bylaws import Spread, WriteIns
 from lifecycle.model import CANDIDATES
 from quorate_client import VoterKey
 from quorate_proto.signing.codes import derive_card_code
@@ -33,8 +34,27 @@ def _numbered(answer):
     return list(map(CANDIDATES.index, chosen)), spellings
 
 
+def _spread_votes(answer):
+    """Return the votes of each candidate in a `Spread`, and each spelling with its votes."""
+    _, spellings = WriteIns().split(answer)
+    return list(map(answer.count, CANDIDATES)), sorted(Counter(spellings).items())
+
+
+def _as_cast(rule, answer):
+    """Return an answer under a rule as a ballot has it."""
+    if isinstance(answer, Spread):
+        return list(chain(*_spread_votes(answer)))
+    return list(chain(*_numbered(answer)) if rule.has_write_ins else answer)
+
+
 def answer_fields(name, answer):
     """Return a form's fields for the index of a choice, or for an answer under a rule."""
+    if isinstance(answer, Spread):
+        listed, written = _spread_votes(answer)
+        return answer_fields(name, tuple(listed)) | {
+            f"{name}.w": [spelling for spelling, _ in written],
+            f"{name}.wv": [str(votes) for _, votes in written],
+        }
     if isinstance(answer, tuple) and isinstance(answer[0], str):
         indexes, spellings = _numbered(answer)
         return {name: list(map(str, indexes)), f"{name}.w": spellings}
@@ -155,7 +175,7 @@ class Voter:
         self._log_in()
         if election.rule:
             fields = answer_fields("q0", choice)
-            answer = list(chain(*_numbered(choice)) if election.rule.has_write_ins else choice)
+            answer = _as_cast(election.rule, choice)
         else:
             answer = [election.choices.index(choice)]
             fields = answer_fields("q0", *answer)

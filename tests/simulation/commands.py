@@ -87,7 +87,7 @@ def vote_by_bylaws(election: str, voter: str, choice: str, request_id: bytes) ->
         request_id=request_id,
         bearer=_bearer(voter),
         election_name=election,
-        vote=to_json([grades, votes, [f"{choice}!"]]),
+        vote=to_json([grades, votes, [f"{choice}!"], [[f"{choice}!", 2]]]),
     )
     return pb.Command(cast_ballot=command)
 

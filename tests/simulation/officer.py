@@ -40,6 +40,9 @@ BYLAWS = (
     Question.from_json({"id": "1", "method": "yes-no-abstain", "max_yes": 1, **_CANDIDATES}),
     Question.from_json({"id": "2", "method": "cumulative", "seats": 2, "votes": 3, **_CANDIDATES}),
     Question.from_json({"id": "3", "method": "plurality", "write_ins": True, **_CANDIDATES}),
+    Question.from_json(
+        {"id": "4", "text": "Who?", "method": "cumulative", "seats": 2, "write_ins": True}
+    ),
 )
 
 
@@ -121,8 +124,8 @@ class SimOfficer:
 
     async def _review(self, name: str, result: dict[str, Any]) -> None:
         """Declare all write-ins invalid, twice. Only the first review counts."""
-        write_ins = result["write_ins"] | {"moved": result["counts"], "names": []}
-        recount = {field: result[field] for field in ("blank", "counts", "id")}
+        write_ins = result["write_ins"] | {"moved": [], "names": []}  # it has no candidate
+        recount = {field: result[field] for field in ("blank", "decision", "elected", "id")}
         recount |= {"void": result["valid"], "write_ins": write_ins}
         questions = [{"accepted": [], "question": result["id"], "result": recount}]
         for due in (Outcome.ACCEPTED, Outcome.WRITE_INS_REVIEWED):

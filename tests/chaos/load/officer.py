@@ -48,6 +48,10 @@ BYLAWS = (
     Question.from_json({"id": "audit", "method": "yes-no-abstain", "max_yes": 1, **_CANDIDATES}),
     Question.from_json({"id": "clerk", "method": "plurality", "write_ins": True, **_CANDIDATES}),
 )
+OPEN_SEATS = Question.from_json(
+    {"id": "jury", "text": "Who?", "method": "cumulative", "seats": 2, "write_ins": True}
+)
+"""It has no candidate, and needs data format 9."""
 SPELLINGS = ("zoe", "Z. Park", "Mickey")
 """What voters write in, by their choice. The first two mean one person, and the last nobody."""
 VOTERS = 15
@@ -68,6 +72,11 @@ class Holding:
         """Whether the current election has `BYLAWS`, which nodes refuse before an upgrade."""
         return self._made % 2 == 0
 
+    @property
+    def _has_open_seats(self) -> bool:
+        """Whether the current election also has `OPEN_SEATS`, as its last question."""
+        return self._made % 4 == 0
+
     async def keep_holding(self, client: AsyncClient, stopping: asyncio.Event) -> None:
         """Hold elections until it is time to stop; the last one is held to its end."""
         while await sleep_unless(stopping, 0.5):
@@ -77,6 +86,8 @@ class Holding:
     async def _hold(self, client: AsyncClient, name: str) -> None:
         ends_us = int((time.time() + self._rng.uniform(*OPEN_S)) * 1e6)
         questions = (CHAIR, ORDER, FEE, *(BYLAWS if self._has_bylaws else ()))
+        if self._has_open_seats:
+            questions += (OPEN_SEATS,)
         definition = Definition(name, questions, (GROUP,), ends_us, revote=True)
         for what in (client.put_draft, client.announce_election):
             outcome = await self._act(partial(what, name, definition))
@@ -111,6 +122,8 @@ class Holding:
             if self._has_bylaws:
                 twos = [2 if other == choice else 0 for other in range(3)]
                 vote = [*vote, twos, twos, [SPELLINGS[choice]]]  # both votes, and the only yes
+            if self._has_open_seats:
+                vote = [*vote, [[SPELLINGS[choice], 2]]]
             cast = await answer_to(
                 partial(client.cast_vote, name, vote, by=token, request_id=request_id)
             )
@@ -135,10 +148,12 @@ class Holding:
         expected = [[0 if at == withdrawn else n for at, n in enumerate(counts)], counts, decision]
         if self._has_bylaws:
             expected += [[2 * count for count in counts], counts, [0, 0, 0]]
+        if self._has_open_seats:
+            expected += [None]
         result = json.loads(results.result or b'{"questions": [{}, {}, {}]}')
         chair, _, fee, *further = result["questions"]
         told = [chair.get("counts"), fee.get("counts"), fee.get("decision")]
-        told += [question["counts"] for question in further]
+        told += [question.get("counts") for question in further]
         if told != expected:
             self._recorder.unexpected.append(f"{name}: {told} where voters were told {expected}")
         await self._decide(client, name, results, is_tied=decision == "tied")
@@ -151,12 +166,18 @@ class Holding:
         """Review the write-ins. Two spellings count for Zoe Park, and the signed result stays."""
         written = [spelling for index, spelling in enumerate(SPELLINGS[:2]) if counts[index]]
         accepted = {"clerk": dict.fromkeys(written, "Zoe Park")}
+        if self._has_open_seats:
+            accepted[OPEN_SEATS.id] = accepted["clerk"]
         outcome = await self._act(partial(client.review_write_ins, name, accepted))
         after = await answer_to(partial(client.wait_results, name))
         if outcome is None or after is None:
             return
         expected = [0, 0, 0, sum(counts[:2])] if written else [0, 0, 0]
         recounted = json.loads(after.write_ins.get("clerk", b"{}")).get("counts")
+        if self._has_open_seats:
+            expected += [2 * sum(counts[:2])] if written else []
+            jury = json.loads(after.write_ins.get(OPEN_SEATS.id, b"{}"))
+            recounted = [*(recounted or ()), *jury.get("counts", ())]
         if (outcome, recounted, after.result) != (ActionOutcome.DONE, expected, before.result):
             self._recorder.unexpected.append(
                 f"the review in {name} was told {outcome}, and gave {recounted} for {expected}"

@@ -252,6 +252,8 @@ class Desk(CommandLine):
             "q0.weighted": "" if election.weighted else "no",
             **_access(election),
         }
+        if election.is_sealed and election.rule and election.rule.has_write_ins:
+            given["held_complaints"] = "0"  # the model confirms without the usual 24 hours
         rare = self._rare_weights(election)
         self._send(
             "/draft/write", given, if_asked=rare, button={"do": "save", "groups": election.groups}

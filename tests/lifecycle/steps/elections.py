@@ -4,7 +4,7 @@ from collections import Counter
 from contextlib import suppress
 from datetime import timedelta
 
-from lifecycle.bylaws import RULES, WriteIns
+from lifecycle.bylaws import RULES, CumulativeWriteIns, WriteIns
 from lifecycle.choices import NothingToDoError
 from lifecycle.installation import RefusedError, wait_until
 from lifecycle.model import (
@@ -51,7 +51,8 @@ def draft(world, choose, kind, **terms):
         choices = CANDIDATES
         terms["rule"] = choose.pick("rule", RULES)
         if choose.chance("write-ins", 0.4):
-            terms["rule"] = WriteIns()
+            is_cumulative = choose.chance("several votes for a name", 0.3)
+            terms["rule"] = CumulativeWriteIns() if is_cumulative else WriteIns()
     meeting = terms.get("meeting")
     if world.club.has_electorates:
         terms["has_electorate"] = True

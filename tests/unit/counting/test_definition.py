@@ -58,7 +58,7 @@ def test_every_option_can_be_set() -> None:
         ({"opens": 5}, "opens", "before the end"),
         ({"revote": 1}, "revote", "true or false"),
         ({"turnout": []}, "turnout", "everyone"),
-        ({"version": 5}, "version", "must be 1, 2, 3 or 4"),
+        ({"version": 6}, "version", "must be 1, 2, 3, 4 or 5"),
         ({"paper": -1}, "paper", "must be at most 90 days"),
         ({"paper": 90 * 86_400 + 1}, "paper", "must be at most 90 days"),
         ({"paper": True}, "paper", "must be at most 90 days"),

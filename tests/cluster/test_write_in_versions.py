@@ -1,0 +1,112 @@
+"""Secret ballots with write-ins on a real node: first held at data format 8, and then at 9."""
+
+import json
+from pathlib import Path
+
+import pytest
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+
+from quorate_client import Client, VoterKey
+from quorate_common.data_format import DataFormat
+from quorate_record.audit.audit import audit
+from quorate_record.formats import archive
+from quorate_replication.storage.data_dir import BOOTSTRAP_MARKER
+from support import second_reader
+from support.nodes.cluster import LocalCluster, eventually
+from support.processes.cli_user import Desk
+from support.sealed.on_nodes import enroll
+
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
+
+NAMES = ["Ada", "Bob", "Cyd"]
+FILE = """\
+name = "{name}"
+groups = ["staff"]
+key_holder = "officer"
+close_by_hand = true
+complaints = "1h"
+ends = 2100-01-01T00:00:00Z
+
+[[questions]]
+text = "Who shall be on the board?"
+write_ins = true
+{question}
+"""
+USUAL = 'choices = ["Ann"]'
+NEWER = 'method = "cumulative"\nseats = 2'
+"""It has no candidate either."""
+
+
+@pytest.fixture
+def cluster(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("QUORATE_CLUSTER", str(tmp_path / "cluster"))
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
+    cluster = LocalCluster(tmp_path / "cluster", nodes=1)
+    [settings] = cluster.folder.rglob("node.toml")
+    settings.with_name("hold.toml").write_text("max_format = 8\n")
+    marker = (
+        cluster.data("n1") / BOOTSTRAP_MARKER
+    )  # a new cluster would begin with the latest format
+    marker.write_text(json.dumps(json.loads(marker.read_text()) | {"format": 8}))
+    with cluster:
+        yield cluster
+
+
+def write(name, question):
+    Path(f"{name}.toml").write_text(FILE.format(name=name, question=question))
+    return f"{name}.toml"
+
+
+def vote_and_open(client, officer, name, voters, answer):
+    election_hash = client.get_election(name).sealed
+    election = client.get_sealed_election(name, e=election_hash)
+    for voter in voters.values():
+        client.seal_vote(election, [answer], Path(f"{name}-{voter.name}.ballot"), by=voter)
+    officer.type("election", "close", name, "--yes")
+    officer.type("election", "open", name, "--yes")
+
+
+def review(client, officer, name):
+    """Accept Zoe. Return the definition's version, and by how much the deadline has moved."""
+    election_hash = client.get_election(name).sealed
+    before = client.get_sealed_election(name, e=election_hash)
+    Path("names.json").write_text(json.dumps({"q1": {"Zoe": "Zoe"}}))
+    shown = officer.type("election", "write-ins", name, "--decisions", "names.json", "--yes")
+    assert "complaints may come until" in shown
+    assert "Zoe is elected" in officer.type("election", "result", name)
+    after = client.get_sealed_election(name, e=election_hash)
+    delay_us = after.response.complaints_until_us - before.response.complaints_until_us
+    return after.definition.version, delay_us
+
+
+def test_election_keeps_the_rules_of_the_format_in_which_it_was_announced(cluster, capsys):
+    officer = Desk(capsys)
+    voters = {
+        name: VoterKey(name, Ed25519PrivateKey.generate(), Ed25519PrivateKey.generate())
+        for name in NAMES
+    }
+    with Client(cluster.folder) as client:
+        eventually(lambda: cluster.status("n1").format == DataFormat.V8, "format 8 is enabled")
+        enroll(client, voters, {name: number for number, name in enumerate(NAMES, 1)})
+        announce_newer = ("election", "announce", write("newer", NEWER), "--yes")
+        refusal = officer.type(*announce_newer, exit_code=4)
+        assert "without a listed candidate need data format 9" in refusal
+        officer.type("election", "announce", write("usual", USUAL), "--yes")
+        vote_and_open(client, officer, "usual", voters, ["Zoe"])
+
+        officer.type("upgrade", "release", str(cluster.folder))
+        eventually(lambda: cluster.status("n1").format == DataFormat.V9, "format 9 is enabled")
+        assert review(client, officer, "usual") == (5, 0)
+
+        officer.type(*announce_newer)
+        vote_and_open(client, officer, "newer", voters, [["Zoe", 2]])
+        version, delay_us = review(client, officer, "newer")
+        assert (version, delay_us > 0) == (6, True)
+        refusal = officer.type("election", "confirm", "newer", "--yes", exit_code=3)
+        assert "complaints may come until" in refusal
+
+        officer.type("election", "record", "newer", "--output", "newer.qrecord")
+    record = Path("newer.qrecord").read_bytes()
+    report, _ = audit(archive.read(record))
+    assert (report.findings, second_reader.wrong(record)) == ([], "")
