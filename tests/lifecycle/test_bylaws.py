@@ -45,6 +45,16 @@ STORIES = {
         ],
         ["No decision", r"confirm.*\n.*\n +refused", "should be Oak and Yew", r"records of \[vote"],
     ),
+    "written names get cumulative votes in secret, online and by post": (
+        [
+            OWNERS,
+            Step("announce", seed=93, mishap="none"),
+            Step("count", seed=23, mishap="none"),
+            Step("review_write_ins", seed=3, mishap="none"),
+            Step("confirm", seed=2, mishap="none"),
+        ],
+        ["secret.*cumulative, with write-ins", "after the review"],
+    ),
     "write-ins are reviewed while a node is down": (
         [
             found(seed=10, setting=OFFLINE_VOTES + BYLAWS, nodes=3, mishap="none"),
