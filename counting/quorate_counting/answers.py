@@ -22,7 +22,7 @@ from itertools import pairwise
 from typing import Final, cast
 
 from quorate_counting.questions import YES_GRADE, Question
-from quorate_counting.written_names import check_name, split_answer, written_votes
+from quorate_counting.written_names import check_name, join_votes, split_answer, written_votes
 
 ListedAnswer = tuple[int, ...] | tuple[tuple[int, ...], ...]
 """An answer without written names."""
@@ -94,7 +94,7 @@ def unpack_with_names(question: Question, packed: bytes) -> Answer:
         return unpack(question, packed)
     if question.counting_method.cumulative:
         votes_by_choice = cast("tuple[int, ...]", unpack(question, listed))
-        return (*votes_by_choice, *written_in(question, packed).items())
+        return join_votes(votes_by_choice, written_in(question, packed))
     entries: tuple[int | str, ...] = (*unpack_numbers(question, listed), *names)
     return entries
 

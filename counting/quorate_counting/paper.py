@@ -19,7 +19,7 @@ from typing import cast
 
 from quorate_counting.answers import Answer
 from quorate_counting.questions import Question
-from quorate_counting.written_names import split_answer, with_written, written_votes
+from quorate_counting.written_names import join_votes, split_answer, with_written, written_votes
 
 
 def display_order(question: Question, seed: str, withdrawn: Collection[int] = ()) -> list[int]:
@@ -97,4 +97,4 @@ def complete(question: Question, answer: Answer, withdrawn: Collection[int]) -> 
     given_scores, _ = split_answer(answer)
     scores = given_scores or (lowest - 1,) * len(question.choices)
     filled = [lowest if choice in fillers else score for choice, score in enumerate(scores)]
-    return (*filled, *written_votes(answer).items())
+    return join_votes(filled, written_votes(answer))

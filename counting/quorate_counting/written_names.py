@@ -12,7 +12,7 @@ The booth has the same rules in `booth/formats/`.
 import re
 import unicodedata
 from collections import Counter
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
 MAX_WRITTEN_BYTES = 100
 """The length of a name in UTF-8. A quotation mark or a backslash counts twice, as in JSON."""
@@ -60,7 +60,14 @@ def with_written_votes(
             votes_by_name[name] += votes
     if not votes_by_name and not any(votes_by_choice):
         return ()
-    return (*votes_by_choice, *sorted(votes_by_name.items()))
+    return join_votes(votes_by_choice, votes_by_name)
+
+
+def join_votes(
+    scores: Iterable[int], votes_by_name: Mapping[str, int]
+) -> tuple[int | tuple[str, int], ...]:
+    """Return the answer with these scores or votes, followed by the names exactly as they are."""
+    return (*scores, *sorted(votes_by_name.items()))
 
 
 def written_votes(answer: Sequence[object]) -> dict[str, int]:

@@ -46,6 +46,7 @@ from quorate_counting.paper import display_order, offered
 from quorate_counting.questions import YES_GRADE
 from quorate_counting.written_names import (
     check_name,
+    join_votes,
     split_answer,
     tidy_name,
     with_written,
@@ -176,7 +177,7 @@ def _in_ballot_order(question: Question, answer: Answer, order: Sequence[int]) -
         scores = dict(zip(order, numbers, strict=True))
         nothing = 0 if question.counting_method.cumulative else _NO_SCORE
         in_order = [scores.get(choice, nothing) for choice in range(len(question.choices))]
-        return (*in_order, *written_votes(answer).items())
+        return join_votes(in_order, written_votes(answer))
 
     def to_indices(positions: Sequence[int]) -> tuple[int, ...]:
         return tuple(sorted(order[position] for position in positions))

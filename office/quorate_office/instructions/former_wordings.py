@@ -14,7 +14,7 @@ from typing import NamedTuple, cast
 
 from quorate_client import Client, Meeting, MeetingVote
 from quorate_counting.answers import Answer
-from quorate_counting.written_names import split_answer, with_written, written_votes
+from quorate_counting.written_names import join_votes, split_answer, with_written, written_votes
 from quorate_office.letters.proxy_form import wording_digest
 from quorate_office.roll.former_names import meeting_row
 from quorate_office.store.database import Store
@@ -109,4 +109,4 @@ def _move_answer(kind: str, answer: Answer, new_index: Sequence[int]) -> Answer:
     numbers, _ = split_answer(answer)
     scores = dict(zip(new_index, numbers, strict=True))
     moved_scores = [scores[choice] for choice in sorted(scores)]
-    return (*moved_scores, *written_votes(answer).items())
+    return join_votes(moved_scores, written_votes(answer))
