@@ -55,6 +55,15 @@ def written_in(*, is_reviewed):
     return published((question, result)).doubting(Doubts())
 
 
+def without_candidate(accepted):
+    """Return a cumulative result that has only written names, after a review if there is one."""
+    fields = {"id": "q", "text": "?", "method": "cumulative", "seats": 2, "write_ins": True}
+    question = Question.from_json(fields)
+    count_input = CountInput(question, {pack(question, [("zoe", 2)]): 3}, b"", Context())
+    result = count(*count_input) if accepted is None else recount(count_input, accepted)
+    return published((question, result)).doubting(Doubts())
+
+
 ODD_NAMES = ["A\u202eB", "<b>1\n2", "\\u0041  é"]
 PUBLICATIONS = {name: published(example) for name, example in EXAMPLES.items()} | {
     "all at once": published(*EXAMPLES.values()),
@@ -65,6 +74,9 @@ PUBLICATIONS = {name: published(example) for name, example in EXAMPLES.items()} 
     "cumulative": published(counted("cumulative", {"1110": 7, "0003": 3}, seats=3)),
     "unreviewed": written_in(is_reviewed=False),
     "reviewed": written_in(is_reviewed=True),
+    "no candidate, unreviewed": without_candidate(None),
+    "no candidate, all void": without_candidate({}),
+    "no candidate, reviewed": without_candidate({"zoe": "Zoe"}),
     "decimal shares": both_majorities("0.01"),
     "fractions": both_majorities("1/10000"),
     "transferred shares": in_shares(EXAMPLES["meek"], "0.1"),

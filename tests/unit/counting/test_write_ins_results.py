@@ -98,3 +98,30 @@ def test_certificate_says_that_its_hash_is_of_the_count_before_the_review():
 
     assert label in write_certificate(publish(3, ACCEPTED))
     assert label not in write_certificate(publish(3))
+
+
+@pytest.mark.parametrize("method", ["plurality", "cumulative"])
+@pytest.mark.parametrize(
+    ("ballots", "accepted", "word"),
+    [
+        (0, None, "Nobody is elected"),
+        (4, None, "No decision"),
+        (4, {}, "Nobody is elected"),
+        (4, {"zoe": "Zoe"}, "Elected"),
+    ],
+)
+def test_every_form_shows_a_question_without_a_candidate(method, ballots, accepted, word):
+    asked = {"id": "q0", "text": "Who?", "method": method, "write_ins": True}
+    question = Question.from_json(asked)
+    answer = [("zoe", 1)] if method == "cumulative" else ["zoe"]
+    count_input = CountInput(question, {pack(question, answer): ballots}, b"lot", Context())
+    publication = published((question, count(*count_input)))
+    if accepted is not None:
+        recounted = recount(count_input, accepted)
+        publication = publication.reviewed({"q0": recounted.canonical(question)})
+    publication = publication.doubting(Doubts())
+
+    [section] = sections(publication, name=str)
+    assert section.headline.word == word
+    for text in every_form(publication):
+        assert ("Zoe" in text) == bool(accepted)

@@ -208,7 +208,7 @@ def add(  # noqa: PLR0913 - a vote has that many properties
         raise typer.BadParameter("--no-vote takes no rules for a vote; leave them out")
     if amends and (position or no_vote):
         raise typer.BadParameter("--amends takes neither --position nor --no-vote")
-    usual_method = "plurality" if candidates else "motion"
+    usual_method = "plurality" if candidates or write_ins else "motion"
     fields: dict[str, object] = {"id": "q1", "method": method or usual_method, **options}
     if casting_vote:
         fields["casting_vote"] = True
