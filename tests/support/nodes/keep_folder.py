@@ -19,7 +19,15 @@ from quorate_common.data_format import DataFormat
 from quorate_office import sharing
 from quorate_office.elections import corrections
 from quorate_office.roll.members import remove_members
-from support.clubs.electorates import announce, import_members
+from support.clubs.electorates import (
+    PLAIN,
+    USUAL,
+    announce,
+    announce_file,
+    codes_of,
+    import_members,
+    write_election,
+)
 from support.nodes.cluster import LocalCluster, eventually
 from support.processes.former_program import FormerProgram
 
@@ -62,8 +70,22 @@ def use_office(cluster: LocalCluster, office: Path) -> dict[str, dict[str, int]]
         cast = client.cast_vote("chair", [[0]], by=client.voter_by_code(code=codes["Ada Adler"]))
         assert cast.outcome == CastBallotOutcome.COUNTED
         corrections.record_dispute(client, members, "chair", "Ada Adler")
+        results = {"chair": {"Ann": 1, "Ben": 0}}
+        if cluster.status("n1").format >= DataFormat.V9:
+            results |= write_in(client, office)
         remove_members(client, codes)  # so that they can be erased
-    return {"chair": {"Ann": 1, "Ben": 0}}
+    return results
+
+
+def write_in(client: Client, office: Path) -> dict[str, dict[str, int]]:
+    """Give a written name two cumulative votes, where nobody was nominated. Needs format 9."""
+    file = write_election(office, "jury", PLAIN, USUAL, "members")
+    newer_kind = 'method = "cumulative"\nseats = 2\nwrite_ins = true'
+    file.write_text(file.read_text().replace('choices = ["Ann", "Ben"]', newer_kind))
+    announce_file(client, file)
+    voter = client.voter_by_code(code=codes_of(client, office, "jury")["Ada Adler"])
+    assert client.cast_vote("jury", [[["Zoë", 2]]], by=voter).outcome == CastBallotOutcome.COUNTED
+    return {"jury": {"Zoë": 2}}
 
 
 def keep(commit: str, target: Path) -> None:

@@ -9,6 +9,7 @@ import pytest
 
 from quorate_common.data_format import LATEST_FORMAT, DataFormat
 from quorate_counting.answers import pack
+from quorate_counting.write_ins import list_spellings
 from quorate_proto.internal.command_pb2 import Batch
 from quorate_replication import Elections, Outcome
 from quorate_replication.cluster_config import decode_config
@@ -75,6 +76,9 @@ def results_of(state: Elections) -> dict[str, dict[str, int]]:
         else:
             tally = box.tally
         results[election.name] = dict(zip(question.choices, tally, strict=True))
+        if question.write_ins:
+            profile = {packed.encode("latin-1"): votes for packed, votes in box.profiles[0].items()}
+            results[election.name] |= list_spellings(question, profile)
     return results
 
 

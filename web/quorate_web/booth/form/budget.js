@@ -42,8 +42,8 @@ export function cumulativeFields(question, field, rows) {
     const input = make("input", { id: name, name, type: "number", ...bounds, inputmode: "numeric", placeholder: "0" });
     return make("div", { class: "score" }, make("label", { for: name }, label), input, about);
   });
-  if (question.write_ins) fields.push(writeInFields(question, field, false));
-  return budgetBox(votes, fields, () => ({
+  const writeIns = question.write_ins ? [writeInFields(question, field, false)] : [];
+  return budgetBox(votes, [...fields, ...writeIns], () => ({
     left: _("Votes left: %(left)s of %(votes)s", { left: "#", votes }),
     over: _("Too many votes: %(used)s of %(votes)s", { used: "#", votes }),
     more: _("One vote more: %(name)s", { name: "{}" }),
