@@ -318,8 +318,11 @@ def test_a_voter_who_writes_a_name_learns_how_it_counts(club):
         (2, writers[2], "Your vote for “<b>Nobody” was declared void"),
         (3, loyal, COUNTED),
     ):
-        window.open(club.link(member)).get_by_role("link", name="See the result").click()
-        expect(window.page.locator(first_sentence)).to_contain_text(text)
+        status = window.open(club.link(member))
+        expect(status.locator(first_sentence)).to_contain_text(text)
+        status.get_by_role("link", name="See the result").click()
+        status.locator(".outcome").wait_for()
+        expect(status.locator(first_sentence)).to_contain_text(text)
     assert COUNTED not in writers[2].page.locator(".vote-check").inner_text()
 
     def rename(route):

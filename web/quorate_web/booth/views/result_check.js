@@ -19,7 +19,7 @@ import { button, hint, paragraph } from "../ui/components.js";
 import { make } from "../ui/dom.js";
 import { keyFor, localized } from "../ui/i18n.js";
 import { showsResults } from "./picture_check.js";
-import { ALARM, isDoubtful, isInCount, offerRecord, renderDecisions, renderVerdict, summaryOf } from "./verdict.js";
+import { ALARM, isDoubtful, isInCount, offerRecord, renderDecisions, renderVerdict, shownDecisions, summaryOf } from "./verdict.js";
 
 /** @typedef {import("../voter/ballot_file.js").Ballot} Ballot */
 /** @typedef {import("../ui/dom.js").Child} Child */
@@ -48,7 +48,7 @@ export function checkResult(box, shown, findBallots, { findDrawing, schedule = (
     try {
       const ballots = await findBallots();
       show(ballots.length ? await schedule((signal) => check(ballots, signal), isAsked) : [hint("check.elsewhere"), ...elsewhere]);
-      hasPassed = ballots.length > 0 && !box.querySelector(".problem, button");
+      hasPassed = ballots.length > 0 && !box.querySelector(".problem, .warn, button");
     } catch {
       show([hint("check.failed"), button("verify.again", run, "plain")]);
     }
@@ -98,9 +98,9 @@ async function report(record, ballots, shown, { findDrawing, isVoteHidden }) {
     const summary = summaryOf(verdict);
     const isProxy = Boolean(definition.meeting?.entitled.proxies.some(([, , card]) => card === number));
     const whose = isProxy && hint("check.proxy");
-    const decisions = isVoteHidden ? [] : (verdict.decisions ?? []);
+    const decisions = shownDecisions(verdict, isVoteHidden);
     if (decisions.length) reviewed.push(whose, renderDecisions(decisions));
-    const rendered = renderVerdict({ ballot, definition, number, isVoteHidden }, { ...verdict, vote: null, decisions: null }, record);
+    const rendered = renderVerdict({ ballot, definition, number, isVoteHidden }, { ...verdict, vote: null }, record);
     if (summary === "found.doubt" || summary === "found.missing") {
       for (const passed of rendered.querySelectorAll(".looks > :not(.flaw)")) passed.remove();
       rendered.classList.toggle("disproved", verdict.findings.length > 0);

@@ -20,7 +20,7 @@ import { ballotHelp, headingOf, paperHelp } from "../ui/notices.js";
 import { isVoteHidden } from "../ui/session.js";
 import { showDeleted } from "./deleted.js";
 import { nextLinks } from "./next.js";
-import { isInCount, renderVerdict } from "./verdict.js";
+import { isDoubtful, isInCount, renderDecisions, renderVerdict, shownDecisions } from "./verdict.js";
 
 const POLL_MS = 20_000; // and up to as much again, so that not all pages ask at once
 const JUST_CAST_MS = 35_000; // an open ballot asks more often, and the nodes have just accepted it
@@ -171,7 +171,12 @@ class Monitor {
       return;
     }
     const { verdict, record } = await this.#check();
-    this.summary.replaceChildren(isInCount(verdict) ? make("p", { class: "done" }, localized("check.counted")) : "");
+    const decisions = isInCount(verdict) ? shownDecisions(verdict, this.#subject.isVoteHidden) : [];
+    const isAsMeant = isInCount(verdict) && !decisions.some(isDoubtful);
+    this.summary.replaceChildren(
+      decisions.length ? renderDecisions(decisions) : "",
+      isAsMeant ? make("p", { class: "done" }, localized("check.counted")) : "",
+    );
     this.#checkedRecord = status.record;
     this.#isFinished = verdict.reached === "final" || verdict.reached === "annulled";
     this.#verdict.replaceChildren(renderVerdict(this.#subject, verdict, record));

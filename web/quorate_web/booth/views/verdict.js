@@ -41,11 +41,11 @@ export const isInCount = (verdict) => summaryOf(verdict) === "found.all" && ["ou
 export function renderVerdict(subject, verdict, record) {
   const { ballot, definition, isVoteHidden } = subject;
   if (!ballot) return renderWithoutSeed(subject, verdict, record);
-  const { checks, decisions, vote, tracker, paper, unaccepted } = verdict;
+  const { checks, vote, tracker, paper, unaccepted } = verdict;
   const heading = summaryOf(verdict);
   if (heading === "unaccepted.title") return neverAccepted(unaccepted, paper);
   const isAlarm = heading === "found.missing" || heading === "found.doubt";
-  const written = isVoteHidden ? [] : (decisions ?? []);
+  const isMisread = heading === "found.all" && shownDecisions(verdict, isVoteHidden).some(isDoubtful);
   const lines = checks.map(({ what, who = "", state }) =>
     make(
       "li",
@@ -57,8 +57,7 @@ export function renderVerdict(subject, verdict, record) {
   return make(
     "div",
     isAlarm ? ALARM : { class: "receipt" },
-    written.length > 0 && renderDecisions(written),
-    make("h3", {}, localized(heading === "found.all" && written.some(isDoubtful) ? "written.ballot" : heading)),
+    make("h3", {}, localized(isMisread ? "written.ballot" : heading)),
     heading !== "found.doubt" && make("ul", { class: "looks" }, lines),
     Boolean(paper) && markLines(paper),
     vote &&
@@ -72,6 +71,9 @@ export function renderVerdict(subject, verdict, record) {
     isAlarm && renderFindings(subject, verdict, record),
   );
 }
+
+/** Return what a review has made of a ballot's written names, unless others use this browser. @param {Verdict} verdict */
+export const shownDecisions = ({ decisions }, isVoteHidden = false) => (isVoteHidden ? [] : (decisions ?? []));
 
 /** Return whether a review may have gone against a voter's intent. @param {import("../audit/write_ins.js").Decision} decision */
 export const isDoubtful = ({ isUnlike, name }) => isUnlike || !name;
