@@ -10,7 +10,7 @@ Rule 4. Nothing here reads who has voted.
 import json
 import time
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable
 from pathlib import Path
 from typing import NamedTuple
 
@@ -73,9 +73,10 @@ def _is_hosted(folder: Path) -> bool:
     if acting_officer():
         return True
     try:  # a command on the desk's server can announce too
-        return bool(AccountStore(folder).current().officers)
+        accounts = AccountStore(folder).current()
     except QuorateError:
         return False
+    return bool(accounts.public_url or accounts.officers)
 
 
 def record_shown(
@@ -114,11 +115,14 @@ def count_at_desk(client: Client, folder: Path, name: str, *, is_hosted: bool) -
     if not is_hosted:
         return Disclosed(CodeCount(total=NoCount.OWN_COMPUTER), {})
     election = client.get_election(name, as_officer=True)
+    if _has_lasting_codes(client, election):
+        return Disclosed(CodeCount(total=NoCount.LASTING_CODES), {})
     with Store(folder, create=False) as store:
-        if start := _start_of(store, election):
-            return _count(client, store, election, start)
-    reason = NoCount.LASTING_CODES if _has_lasting_codes(client, election) else NoCount.NOT_KEPT
-    return Disclosed(CodeCount(total=reason), {})
+        sql = "SELECT cluster, began_us, backup_us FROM code_counts WHERE electorate = ?"
+        starts = store.query(sql, (election.electorate,))
+        if not starts:
+            return Disclosed(CodeCount(total=NoCount.NOT_KEPT), {})
+        return _count(client, store, election, _Start(*starts[0]))
 
 
 def _has_lasting_codes(client: Client, election: Election) -> bool:
@@ -137,17 +141,9 @@ def count_in_folder(client: Client, folder: Path, name: str) -> CodeCount:
         with Store(folder, create=False) as store:
             if not store.query("SELECT 1 FROM code_counts LIMIT 1"):
                 return NO_DESK
-            election = client.get_election(name, as_officer=True)
-            start = _start_of(store, election)
-            return _count(client, store, election, start).count if start else NO_DESK
+        return count_at_desk(client, folder, name, is_hosted=True).count
     except QuorateError:  # anybody may make a certificate, in any folder
         return NO_DESK
-
-
-def _start_of(store: Store, election: Election) -> _Start | None:
-    sql = "SELECT cluster, began_us, backup_us FROM code_counts WHERE electorate = ?"
-    rows = store.query(sql, (election.electorate,))
-    return _Start(*rows[0]) if rows else None
 
 
 def _count(client: Client, store: Store, election: Election, start: _Start) -> Disclosed:
@@ -229,5 +225,5 @@ def _names_of(store: Store, numbers: Collection[int]) -> list[str]:
     """Return the first names of these members, by the alphabet. Guests and the erased have none."""
     sql = """SELECT DISTINCT iif(shown_as = '', login, shown_as), number FROM codes
         WHERE number IN (SELECT value FROM json_each(?)) ORDER BY 1 LIMIT ?"""
-    rows: Sequence[tuple[str, int]] = store.query(sql, (json.dumps(list(numbers)), MAX_NAMES))
+    rows = store.query(sql, (json.dumps(list(numbers)), MAX_NAMES))
     return [name for name, _ in rows]

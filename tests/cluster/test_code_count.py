@@ -3,6 +3,7 @@
 import sqlite3
 from contextlib import closing
 from dataclasses import replace
+from functools import partial
 
 import pytest
 
@@ -13,7 +14,7 @@ from quorate_office.folder_backup import backup_files
 from quorate_office.organisation.settings import change_settings
 from quorate_office.store.database import Store
 from quorate_record.meetings import VoteDraft
-from support.nodes.cluster import LocalCluster
+from support.nodes.cluster import LocalCluster, eventually
 from support.pages.counting_desk import PROVIDER, HostedOffice, words_in
 from support.processes.cli_user import Desk
 
@@ -174,12 +175,23 @@ def test_a_code_shown_at_the_door_counts_for_the_votes_that_had_not_ended(office
         assert client.set_attendance("agm", number)
         draft = VoteDraft("Roof", (Question("roof", "Mend it?", ("Tiles", "Slate"), "plurality"),))
         vote = client.put_vote("agm", draft).name
-        for step in ("open", "close"):
-            form = {"name": "agm", "vote": vote, "sure": "yes"}
-            office.ada.post(f"/meeting/{step}", data=form).raise_for_status()
+        eventually(partial(client.open_vote, "agm", vote), "the last vote is counted")
+        client.close_election(vote)
         votes.append(vote)
     for count, vote in enumerate(votes, 1):
         assert f"Shown to Ada on the screen: {count}." in office.read("/election", vote)
+
+
+def test_a_secret_ballots_codes_are_counted_in_a_shared_office(office, cluster, tmp_path_factory):
+    ann, ben, _ = enrol(office, "singers", size=3)
+    sharing.share(office.folder, cluster, replace=True)
+    office.edit(ann, email="ada@example.org")
+    office.announce_secret_ballot("choir", "singers")
+    office.ada.get("/letters/print", params={"batch": office.prepare_letters("choir", ben)})
+    assert f"{NUMBER} 2 codes." in office.read("/election", "choir")
+    second_desk = tmp_path_factory.mktemp("second-desk")
+    sharing.join(second_desk, cluster, sharing.handover(office.folder))
+    assert total_in(office, second_desk, "choir") == 2
 
 
 def test_no_code_leaves_if_it_cannot_be_recorded(office):

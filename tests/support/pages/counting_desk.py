@@ -113,11 +113,22 @@ class HostedOffice(ExitStack):
 
     def announce(self, name, group, **settings):
         """Announce a motion with the form's defaults."""
-        page = self.ada.get("/draft/new?template=motion&options=all")
-        given = {"title": name, "name": name, "q0.text": "Buy a boat?", "sealed": "no"}
-        page = self._send(page, "/draft/write", given | {"do": "save", "groups": group} | settings)
+        page = self._draft(name, group, {"sealed": "no"} | settings)
         self._send(page, "/draft/announce", {"sure": "yes"})
         eventually(lambda: name in self._election_names(), "it is announced")
+
+    def announce_secret_ballot(self, name, group):
+        page = self._draft(name, group, {"sealed": "officer"})
+        passphrase = re.search('name="suggested" value="([^"]*)"', page.text)[1]
+        self._send(page, "/secret/backup", self.confirmed("/secret/backup")).raise_for_status()
+        page = self.ada.get(page.url)
+        self._send(page, "/secret/announce", {"passphrase": passphrase, "sure": "yes"})
+        eventually(lambda: name in self._election_names(), "it is announced")
+
+    def _draft(self, name, group, settings):
+        page = self.ada.get("/draft/new?template=motion&options=all")
+        given = {"title": name, "name": name, "q0.text": "Buy a boat?", "groups": group}
+        return self._send(page, "/draft/write", given | {"do": "save"} | settings)
 
     def _election_names(self):
         return [election.name for election in self.client.list_elections()]

@@ -247,7 +247,7 @@ async def _affected_by_restore(
 
 
 async def _code_count(ctx: DeskContext, details: ElectionDetails) -> CodeCountCard | None:
-    if details.definition.by_hands:
+    if details.definition.by_hands or ctx.is_refresh:
         return None
     try:
         return await code_count_card(ctx, details.election.name)
