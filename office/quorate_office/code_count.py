@@ -41,7 +41,7 @@ class Disclosed(NamedTuple):
     `names` has the first MAX_NAMES of each recipient's members, and none if that is everybody.
     """
 
-    count: CodeCount
+    code_count: CodeCount
     names: dict[Recipient, list[str]]
 
 
@@ -141,7 +141,7 @@ def count_in_folder(client: Client, folder: Path, name: str) -> CodeCount:
         with Store(folder, create=False) as store:
             if not store.query("SELECT 1 FROM code_counts LIMIT 1"):
                 return NO_DESK
-        return count_at_desk(client, folder, name, is_hosted=True).count
+        return count_at_desk(client, folder, name, is_hosted=True).code_count
     except QuorateError:  # anybody may make a certificate, in any folder
         return NO_DESK
 

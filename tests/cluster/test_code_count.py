@@ -209,7 +209,8 @@ def test_no_code_leaves_if_it_cannot_be_recorded(office):
 
 
 def total_in(office, folder, name, *, is_hosted=True):
-    return code_count.count_at_desk(office.client, folder, name, is_hosted=is_hosted).count.total
+    disclosed = code_count.count_at_desk(office.client, folder, name, is_hosted=is_hosted)
+    return disclosed.code_count.total
 
 
 def test_a_desk_that_cannot_count_gives_no_number(office, tmp_path_factory):

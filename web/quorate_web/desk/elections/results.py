@@ -73,7 +73,7 @@ async def certificate(ctx: DeskContext) -> Response:
 
     gettext = localizer.catalogue.gettext
     disclosed = await read_disclosed(ctx, name)
-    about_codes = describe_code_count(disclosed.count, gettext)
+    about_codes = describe_code_count(disclosed.code_count, gettext)
     page = CertificatePage(
         name=name,
         certificate=word_certificate(with_names, organisation, format_time, gettext, about_codes),
