@@ -136,7 +136,7 @@ def earlier_settings(codes: CodeList) -> list[ImportSettings]:
     ]
 
 
-def _stored_filter(column: str, value: str, negated: bool) -> Filter:  # noqa: FBT001 - JSON's order
+def _stored_filter(column: str, value: str, negated: bool) -> Filter:
     """Return a filter. Earlier releases have stored cells with their invisible marks."""
     return Filter(column, trim(clean(value)), negated)
 
