@@ -125,7 +125,7 @@ def read_every_way(
 ) -> BallotSet:
     """Return a file's ballots, with its other readings where the options leave a doubt.
 
-    `CountRules.count` counts all of them, and refuses the file if their outcomes differ.
+    `CountRules.count` counts all of them, and refuses the file if that matters.
     """
     ballots = read_once(read_options)
     warnings = list(ballots.warnings)
@@ -143,7 +143,7 @@ def read_every_way(
             raise UnheadedColumnError(*ballots.unheaded) from None
         titles = listing(f"column {place + 1}" for place in ballots.unheaded.places)
         warnings.append(
-            f"not counted, for lack of a heading: {titles}; if they continue the answer, the "
+            f"not counted, for lack of a heading: {titles}; if they name further candidates, the "
             "outcome is the same, but the figures need --unheaded answers"
         )
         ballots = replace(ballots, with_unheaded=with_unheaded)

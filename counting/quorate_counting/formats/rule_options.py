@@ -106,14 +106,14 @@ class CountRules:
     def count(self, ballots: BallotSet, lot: bytes) -> tuple[BallotSet, Result]:
         """Return the ballots with these rules in their question, and their result.
 
-        Raises BallotFileError if the rules do not fit the file, or if the outcome depends on
-        how an ambiguous weight or a column without a heading is read.
+        Raises BallotFileError if the rules do not fit the file, if the outcome depends on how an
+        ambiguous weight is read, or if the result depends on a column without a heading.
         """
         counted_ballots, result = self._count(ballots, lot)
         outcome = _outcome_of(counted_ballots, result)
         if ballots.unheaded and ballots.with_unheaded:
-            other_outcome = _outcome_of(*self._count(ballots.with_unheaded, lot))
-            if other_outcome != outcome:
+            other = self._count(ballots.with_unheaded, lot)
+            if _outcome_of(*other) != outcome or _adds_votes(counted_ballots, result, *other):
                 raise UnheadedColumnError(*ballots.unheaded)
 
         other_reading = ballots.as_thousands
@@ -225,6 +225,19 @@ def _outcome_of(ballots: BallotSet, result: Result) -> object:
     elected = sorted(names[choice] for choice in result.elected)
     runoff = sorted(names[choice] for choice in result.runoff)
     return result.decision, elected, runoff
+
+
+def _adds_votes(ballots: BallotSet, result: Result, other: BallotSet, other_result: Result) -> bool:
+    """Return whether another reading gives further votes to the candidates of this one.
+
+    If it only adds losers, these may be the tellers' notes, and a warning is enough.
+    """
+    choices = ballots.question.choices
+    if set(other.question.choices) == set(choices):
+        return other.profile != ballots.profile
+    other_counts = dict(zip(other.question.choices, other_result.counts, strict=False))
+    counts = zip(choices, result.counts, strict=False)
+    return any(other_counts.get(name, votes) != votes for name, votes in counts)
 
 
 def _find_choice(ballots: BallotSet, name: str) -> int:

@@ -6,7 +6,7 @@ A scanner gives a question with three seats three columns, and merges their head
     1,Alder,Birch,Cedar
 
 Tellers also put notes into such a column. `load` therefore reads the sheet both ways, and
-`CountRules.count` refuses it if the outcomes differ.
+`CountRules.count` refuses it if the results differ.
 """
 
 from collections.abc import Sequence

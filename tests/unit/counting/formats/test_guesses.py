@@ -46,8 +46,15 @@ def test_a_last_rank_without_a_heading_is_read_both_ways():
     assert count(sheet, CountOptions("irv"), unheaded="answers")[0] == {"Ben"}
 
 
-def test_an_unheaded_column_that_changes_no_outcome_gets_a_warning():
-    elected, ballots = count("ID,Council,\n1,Ann,\n2,Ann,Ben\n3,Ben,\n4,Ben,\n5,Cy,\n", TWO_SEATS)
+@pytest.mark.parametrize("last_note", ["", "torn"])
+def test_an_unheaded_column_that_changes_a_candidates_votes_is_refused(last_note):
+    sheet = f"ID,Council,\n1,Ann,\n2,Ann,Ben\n3,Ben,\n4,Ben,\n5,Cy,{last_note}\n"
+    with pytest.raises(BallotFileError, match="--unheaded answers"):
+        count(sheet, TWO_SEATS)
+
+
+def test_an_unheaded_column_that_only_adds_losers_gets_a_warning():
+    elected, ballots = count("ID,Council,\n1,Ann,\n2,Ann,torn\n3,Ben,\n4,Ben,\n5,Cy,\n", TWO_SEATS)
     assert elected == {"Ann", "Ben"}
     assert "the figures need --unheaded answers" in ballots.warnings[-1]
 
