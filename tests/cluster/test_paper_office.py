@@ -235,7 +235,7 @@ def test_a_roll_call_takes_a_represented_members_paper_by_name(client, officer):
     Path("call.csv").write_text(f"member,roof\n{ADA},no\n{GUS},yes\n", "utf-8")
     entered = officer.type(*enter)
     assert "quorate meeting close agm" in entered
-    assert re.search("column +value +read as +count", entered)
+    assert re.search("COLUMN +VALUE +READ AS +COUNT", entered)
     assert ADA not in entered
     assert counts(client, vote)[0] == {"roof": [5, 2, 0]}
     gus = client.get_voter(GUS).number

@@ -22,10 +22,22 @@ text = "Which plan?"
 method = "majority-judgment"
 grades = ["Poor", "Fair", "Good", "Excellent"]
 choices = ["Build", "Repair"]
+
+[[questions]]
+text = "Who shall sit on the board?"
+method = "cumulative"
+seats = 2
+votes = 4
+choices = ["Ben", "Cy"]
+write_ins = true
+
+[[questions]]
+text = "Who shall audit?"
+write_ins = true
 """
 
 
-def test_many_grades_are_listed_in_a_cell_since_their_columns_would_not_fit(tmp_path, monkeypatch):
+def test_the_summary_has_many_grades_in_one_cell_and_each_written_name(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("QUORATE_CLUSTER", str(tmp_path / "cluster"))
     (tmp_path / "members.csv").write_text("name\nAnn\n")
@@ -41,5 +53,10 @@ def test_many_grades_are_listed_in_a_cell_since_their_columns_would_not_fit(tmp_
             assert main(line.split()) == 0
         with officer_at_desk(tmp_path) as desk:
             desk.open("/paper/count?name=plans")
-            desk.press("Add this paper", {"answer0": "4 1"})
-            assert "Poor: 0, Fair: 0, Good: 0, Excellent: 1" in desk.follow("Check the summary")
+            answers = {"answer0": "4 1", "answer1": "1 - + Zoe Park = 3", "answer2": "Al Ito"}
+            entered = " ".join(desk.press("Add this paper", answers).split())
+            assert "Ben: 1, + Zoe Park: 3" in entered
+            summary = " ".join(desk.follow("Check the summary").split())
+            assert "Poor: 0, Fair: 0, Good: 0, Excellent: 1" in summary
+            assert "+ Zoe Park 3" in summary
+            assert "+ Al Ito 1" in summary

@@ -268,9 +268,8 @@ class _RowReader:
         """Return a row's ballot. Raises BallotFileError."""
         weight = self._cell(row, "weight")
         member = self._cell(row, "member")
-        count = self._cell(row, "count")
         with _naming_line(row.line):
-            copies = typed.read_count(plain_digits(count)) if count else 1
+            copies = self._read_copies(row)
             try:
                 answers = self._read_answers(row)
             except LocalError as error:
@@ -282,6 +281,13 @@ class _RowReader:
     def _cell(self, row: Row, role: str) -> str:
         roles = self._columns.roles
         return row.text([roles[role]]) if role in roles else ""
+
+    def _read_copies(self, row: Row) -> int:
+        count = self._cell(row, "count")
+        try:
+            return typed.read_count(plain_digits(count)) if count else 1
+        except LocalError as error:
+            raise LocalError(f"the number of papers: {error}") from None
 
     def _is_ticked(self, row: Row, role: str) -> bool:
         is_set = role in self._columns.roles and sheet_answers.is_flag_set(self._cell(row, role))

@@ -107,3 +107,8 @@ def test_several_names_under_one_rank_share_it():
 def test_a_name_that_begins_with_a_separator_is_not_the_name_without_it():
     question = asking("days", "approval", choices=["9", "> 9"])
     assert answers_in(read(question, "days\n> 9\n9\n")) == [((1,),), ((0,),)]
+
+
+def test_an_unreadable_number_of_papers_is_named():
+    with pytest.raises(BallotFileError, match="line 2: the number of papers: only the numbers"):
+        read(BOARD, "board,count\nAnn,n/a\n")
