@@ -6,7 +6,8 @@ from pathlib import Path
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
-from quorate_client import Client, VoterKey
+from quorate_client import Client, SealedStage, VoterKey
+from quorate_client.sync import download_record
 from quorate_common.data_format import DataFormat
 from quorate_record.audit.audit import audit
 from quorate_record.formats import archive
@@ -14,7 +15,7 @@ from quorate_replication.storage.data_dir import BOOTSTRAP_MARKER
 from support import second_reader
 from support.nodes.cluster import LocalCluster, eventually
 from support.processes.cli_user import Desk
-from support.sealed.on_nodes import enroll
+from support.sealed.on_nodes import enroll, set_peers
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
@@ -59,10 +60,13 @@ def write(name, question):
 
 
 def vote_and_open(client, officer, name, voters, answer):
+    set_peers(client, name, SealedStage.OPEN)
     election_hash = client.get_election(name).sealed
     election = client.get_sealed_election(name, e=election_hash)
     for voter in voters.values():
-        client.seal_vote(election, [answer], Path(f"{name}-{voter.name}.ballot"), by=voter)
+        file = Path(f"{name}-{voter.name}.ballot")
+        client.seal_vote(election, [answer], file, by=voter)
+        assert client.cast_sealed(file).is_cast
     officer.type("election", "close", name, "--yes")
     officer.type("election", "open", name, "--yes")
 
@@ -106,7 +110,6 @@ def test_election_keeps_the_rules_of_the_format_in_which_it_was_announced(cluste
         refusal = officer.type("election", "confirm", "newer", "--yes", exit_code=3)
         assert "complaints may come until" in refusal
 
-        officer.type("election", "record", "newer", "--output", "newer.qrecord")
-    record = Path("newer.qrecord").read_bytes()
+        record = download_record(client, client.get_election("newer").sealed)
     report, _ = audit(archive.read(record))
     assert (report.findings, second_reader.wrong(record)) == ([], "")

@@ -238,3 +238,19 @@ def test_the_printed_ballot_has_a_line_for_each_seat_and_says_who_reads_it():
     assert page.count('<tr class="written">') == 2
     assert "record shows what you write" in page
     assert "or anything else" not in page
+
+
+@pytest.mark.parametrize(
+    ("question", "boxes", "sentence"),
+    [
+        (SPREAD, len(SPREAD.choices) + 2, "with your votes for it in the box"),
+        (OPEN_SPREAD, 2, "with your votes for it in the box"),
+        (OPEN, 0, "Nobody was nominated"),
+    ],
+)
+def test_printed_ballot_has_a_box_wherever_votes_can_be_given(question, boxes, sentence):
+    poll = poll_of([question], marks=0)
+    page = printing.ballots(poll, Organisation("Club"), [printing.NO_WEIGHT]).decode()
+    assert page.count('<span class="box') == boxes
+    assert sentence in page
+    assert "Put a cross" not in page
