@@ -191,7 +191,8 @@ def _is_footer(headings: Headings, row: Row, written_places: Collection[int]) ->
     if not is_remark(row):
         return False
     label, *others = row.filled
-    if row.cells.index(label) in written_places and any(map(headings.names_choice, others)):
+    has_name = any(headings.names_choice(cell) for cell in others if not cell.isdigit())
+    if row.cells.index(label) in written_places and has_name:
         return False
     return not headings.names_choice(label) and not headings.names_choice(label.partition("+")[0])
 

@@ -205,7 +205,7 @@ def _read_written_votes(text: str) -> tuple[str, int]:
     # Votes without the sign would become part of the name, and count as one.
     ends = [word.strip("()") for word in words[:1] + words[-1:]]
     if has_votes or any(map(str.isdigit, name)) or any(map(sheet_cells.parse_votes, ends)):
-        problem = "type a written name with its votes, as in + Zoe Park = 2"
+        problem = "type a written name, then an equals sign and its number of votes"
         raise local_error(problem, code="paper-written-votes")
     return name, 1
 

@@ -143,9 +143,9 @@ def test_a_cell_and_a_typed_answer_mean_the_same(question, text, answer):
 @pytest.mark.parametrize(
     ("question", "text", "problem"),
     [
-        (SPREAD, "+ Zoe 2", r"as in \+ Zoe Park = 2"),
-        (SPREAD, "+ Zoe xx", r"as in \+ Zoe Park = 2"),
-        (SPREAD, "+ Zoe =", r"as in \+ Zoe Park = 2"),
+        (SPREAD, "+ Zoe 2", "an equals sign and its number of votes"),
+        (SPREAD, "+ Zoe xx", "an equals sign and its number of votes"),
+        (SPREAD, "+ Zoe =", "an equals sign and its number of votes"),
         (SPREAD, "+ Zoe = 4", "a candidate has more votes than the limit of 3"),
         (SPREAD, "2 - - + Zoe = 3", "more votes than the limit of 4"),
         (OPEN, "1", "type each written name"),
