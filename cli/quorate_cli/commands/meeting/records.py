@@ -181,10 +181,16 @@ def _without_spellings(answer: Answer | int, name_by_spelling: Mapping[str, str]
     """Return an answer with the accepted name of each write-in, or None if it has none."""
     if isinstance(answer, int):  # a spoilt paper
         return answer
-    return [
-        {"write_in": name_by_spelling.get(entry)} if isinstance(entry, str) else entry
-        for entry in answer
-    ]
+    entries = list[object]()
+    for entry in answer:
+        match entry:
+            case str(spelling):
+                entries.append({"write_in": name_by_spelling.get(spelling)})
+            case [str(spelling), votes]:
+                entries.append({"write_in": name_by_spelling.get(spelling), "votes": votes})
+            case _:
+                entries.append(entry)
+    return entries
 
 
 @with_settings

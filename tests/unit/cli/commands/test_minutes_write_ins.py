@@ -27,3 +27,14 @@ def test_roll_call_in_json_has_no_spelling(accepted, name):
     written = [0, {"write_in": None}, {"write_in": name}]
     shown = [ballot["answers"] for ballot in document["roll_call_votes"]]
     assert shown == [[written], [[1]], [SPOILT], None]
+
+
+def test_roll_call_with_cumulative_votes_has_no_spelling_either():
+    board = vote(draft=draft_of(asking("board", "cumulative", seats=3, choices=[], write_ins=True)))
+    ballots = [NamedBallot(1, "Ed", [[["Mickey", 1], ["zoe", 2]]])]
+    record = VoteRecord(1, board, roll_call=ballots, accepted={"board": {"zoe": "Zoe Park"}})
+
+    [ballot] = records._record_json(Mock(), record)["roll_call_votes"]  # noqa: SLF001
+
+    written = [{"write_in": None, "votes": 1}, {"write_in": "Zoe Park", "votes": 2}]
+    assert ballot["answers"] == [written]
