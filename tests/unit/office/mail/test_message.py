@@ -3,7 +3,6 @@
 from dataclasses import replace
 from datetime import UTC
 from email import message_from_bytes, policy
-from types import SimpleNamespace
 
 import pytest
 from hypothesis import example, given
@@ -14,6 +13,7 @@ from quorate_office.letters.mailing import LetterElection, Mailing
 from quorate_office.letters.render import write_pages
 from quorate_office.letters.wording import Wording
 from quorate_office.mail import Kind, Mailer, Words
+from quorate_office.mail.audience import Audience
 from quorate_office.mail.compose import Composer
 from quorate_office.mail.message import MAX_LOGO_BYTES, Sender, encode, logo_part
 from quorate_office.organisation.colour import USUAL_COLOUR
@@ -72,7 +72,7 @@ def test_an_invitation_has_a_personal_link_at_each_server(
 ):
     def mail(site, kind=Kind.INVITATION):
         mailer = Mailer(tmp_path, Organisation(site=site, language=language))
-        subject = SimpleNamespace(election=election, publication=None, meeting=None)
+        subject = Audience(election, identity="", letters=(), skipped={})
         return mailer.composer(subject, kind, Words()).compose(ADA, "ada@example.org")
 
     assert words not in mail("https://vote.test").text
