@@ -79,7 +79,8 @@ def test_the_certificate_keeps_hashes_and_key_holders_below_the_signatures():
     about = ("Secret ballot ABCD", "An officer held the key.", "The result is final.")
     text = text_of(write_certificate(replace(published(EXAMPLES["adopted"]), about_sealed=about)))
     main, _, small_print = text.rpartition("Signature")
-    assert [word for word in ("hash", "ABCD", "key", "final") if word in main] == ["final"]
+    assert main.count("key") == main.count("the office key") == 1  # who could know all codes
+    assert [word for word in ("hash", "ABCD", "final") if word in main] == ["final"]
     assert all(word in small_print for word in ("Result hash", "ABCD", "held the key"))
 
 

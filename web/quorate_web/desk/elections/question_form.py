@@ -305,12 +305,10 @@ def question_fields(question: Question, statements: Mapping[str, str]) -> dict[s
         fields |= _numbered(rows)
     choices = question.choices
     none_name = question.none_of_the_above
+    added_by_options = (none_name, question.default_option)
     if "choices" not in settings:
         choices = ()
-    elif choices and choices[-1] in (
-        none_name,
-        question.default_option,
-    ):  # its option adds it again
+    elif choices and choices[-1] in added_by_options:
         choices = choices[:-1]
     for name in ("blank", *FLAGS):
         fields[name] = "yes" if getattr(question, name) else ""
