@@ -11,6 +11,7 @@ import re
 from collections.abc import Callable, Iterator, Sequence
 from enum import Enum, auto
 
+from quorate_counting.folding import heading_key
 from quorate_counting.formats.table import MAX_HEADER_ROW, Row
 from quorate_counting.vocabulary import Headings
 from quorate_office.roll.columns import Columns, find_column, guess_header, holds_for_most
@@ -64,22 +65,32 @@ def judge_first_line(rows: Sequence[Row], name_places: Sequence[int] = ()) -> Fi
     )
     if continues(_ENDS_IN_ADDRESS.fullmatch):
         return FirstLine.MEMBER
+    name_places = name_places or guess_fields(rows).get("name", ())
+    if _is_heading(first.text(name_places)):
+        return FirstLine.HEADINGS
     if continues(_LONG_NUMBER.fullmatch) and not has_words_above_data:
         return FirstLine.MEMBER
 
-    name_places = name_places or guess_fields(rows).get("name", ())
     name_words = first.text(name_places).split()
     has_known_heading = any(
-        cell in _HEADING and cell not in _ALSO_VALUE and cell not in cells
+        _is_heading(cell) and cell not in _ALSO_VALUE and cell not in cells
         for cell, cells in columns
     )
-    if has_known_heading or any(word in _HEADING or word in _HEADING_WORD for word in name_words):
+    if has_known_heading or any(_is_heading(word) or word in _HEADING_WORD for word in name_words):
         return FirstLine.HEADINGS
     # Any two headings look like a name when they are joined.
     has_full_name = any(_is_full_name(first.text([place])) for place in name_places)
     if has_words_above_data:
         return FirstLine.MAYBE_HEADINGS if has_full_name else FirstLine.HEADINGS
-    return FirstLine.MAYBE_MEMBER if has_full_name else FirstLine.MAYBE_HEADINGS
+    lacks_address = len(name_places) > 1 and any(
+        not cell and holds_for_most(contains_email, cells) for cell, cells in columns
+    )
+    return FirstLine.MAYBE_MEMBER if has_full_name or lacks_address else FirstLine.MAYBE_HEADINGS
+
+
+def _is_heading(text: str) -> bool:
+    """Return whether a text is a known heading. The pattern also matches an empty cell."""
+    return bool(heading_key(text)) and text in _HEADING
 
 
 def _filled_cells(rows: Sequence[Row], place: int) -> list[str]:

@@ -64,9 +64,18 @@ def test_filter_names_a_column_by_its_number_or_its_first_cell():
         assert names(text, named={"name": "column 1"}, filters=[Filter.parse(condition)]) == BOTH
 
 
-@pytest.mark.parametrize("text", ["Uma Ash\nVic Bay", "Uma Ash,3\nVic Bay,1"])
+@pytest.mark.parametrize(
+    "text",
+    [
+        "Uma Ash\nVic Bay",
+        "Uma Ash,3\nVic Bay,1",
+        "Uma Ash,\nVic Bay,v@example.org",
+        "Uma Ash,-\nVic Bay,chair",
+        "Uma,Ash,\nVic,Bay,v@example.org",
+    ],
+)
 def test_line_that_reads_like_a_name_is_refused_until_the_user_says_what_it_is(text):
-    named = {"name": "Uma Ash"}
+    named = {"name": "Uma Ash" if "Uma Ash" in text else "Uma+Ash"}
     with pytest.raises(LocalError, match="add --no-headings for a member, or --headings"):
         read(text, named=named)
     assert names(text, named=named, has_headings=False) == BOTH
@@ -93,6 +102,7 @@ def test_first_member_without_an_address_is_no_title():
     [
         ("Who", "Who,1,2\nUma Ash,1,0\nVic Bay,0,1"),
         ("Who", "Who,2029,2030\nUma Ash,120,120\nVic Bay,120,120"),
+        ("Name", "Name,01.01.2030\nUma Ash,02.01.2030\nVic Bay,03.01.2030"),
         ("Unit Owner", "Unit Owner\nUma Ash\nVic Bay"),
         ("Tam Adi", "Tam Adi,Eposta\nUma Ash,u@example.org\nVic Bay,v@example.org"),
         ("Ad+Soyad", "Ad,Soyad\nUma,Ash\nVic,Bay"),
