@@ -13,7 +13,7 @@ from quorate_counting.answers import SPOILT, Answer
 from quorate_counting.formats.rank_rules import OVERVOTE
 from quorate_counting.formats.readings import ReadAs
 from quorate_counting.formats.sheet_cells import OVERVOTES, CellReader, has_points, is_ticked
-from quorate_counting.formats.table import fold, plain_digits
+from quorate_counting.formats.table import SPREADSHEET_ERROR, fold, plain_digits
 from quorate_counting.naming import describe_answer
 from quorate_counting.questions import Question
 from quorate_counting.vocabulary import Words
@@ -31,6 +31,9 @@ def read_cells(
     question: Question, shape: Shape, cells: Sequence[str], written_cells: Sequence[str] = ()
 ) -> typed.Given:
     """Return the answer in a question's cells and its cells for write-ins. Raises LocalError."""
+    errors = filter(SPREADSHEET_ERROR.fullmatch, (*cells, *written_cells))
+    if question.write_ins and any(cell not in question.choices for cell in errors):
+        raise LocalError("the spreadsheet took this for a formula; type ' before a first + sign")
     written = [_read_written_cell(question, cell) for cell in written_cells]
     if SPOILT in written:
         return SPOILT

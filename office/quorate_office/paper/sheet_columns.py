@@ -240,7 +240,8 @@ class Headings:
                 if self._continue_answer(unheaded, headings, columns):
                     last_read = place
                 else:
-                    self._check_unheaded(place, cells)
+                    left = None if last_read is None else headings[last_read]
+                    self._check_unheaded(unheaded, left)
                     columns.unread.append(place)
         for index, question in enumerate(self._questions):
             of_question = {
@@ -401,14 +402,18 @@ class Headings:
         headings[place] = _Heading(index, "names", left.position + 1)
         return True
 
-    def _check_unheaded(self, place: int, cells: set[str]) -> None:
+    def _check_unheaded(self, unheaded: _Unheaded, left: _Heading | None) -> None:
         """Raise LocalError if a column that continues no answer seems to have answers."""
+        place, cells, _, has_answers = unheaded
         numbers_the_rows = place == 0 and all(cell.removesuffix(".").isdigit() for cell in cells)
         if not numbers_the_rows and self._has_answers(cells):
+            question = self._questions[left.question] if left and left.shape != "choices" else None
+            is_list = question and question.kind == "choosing" and question.max > 1
+            count_it = "count it with --unheaded answers, " if is_list and not has_answers else ""
             raise LocalError(
                 f"column {place + 1} has answers, but no heading: a row has more cells than the "
-                "header names. Name the column, put quotes around a list of choices, or leave it "
-                "out with --unheaded ignore"
+                f"header names. Name the column, put quotes around a list of choices, {count_it}"
+                "or leave it out with --unheaded ignore"
             )
 
     def _has_answers(self, cells: set[str]) -> bool:

@@ -86,6 +86,7 @@ def test_a_sheet_is_read_as_its_teller_means_it(question, content, answers):
     [
         (BOARD, "No,board,\n1,1,3\n", "column 3 has answers, but no heading"),
         (BOARD, "No,board,\n1,Ann,Cy\n2,Ann,Cyy\n", "line 3: board: it names something"),
+        (BOARD, "board,\n1,3\n", "count it with --unheaded answers, or leave it out"),
         (BOARD, "Ann,Ben,,Cy\nx,,x,\n", "column 3 has answers"),
         (BOARD, "board,\nAnn,Ann\n", "line 2: board: a name is there twice"),
         (BOARD, "board,\nAnn,Benn\nCy,\n", "line 2: board: it names something"),

@@ -208,6 +208,8 @@ def test_a_sheet_without_a_doubt_that_matters_is_read(question, content, answers
         (UP_TO_TWO, "board,Note\nAnn,+ Zoe\n", "column 2 has a written name, but is not read"),
         (UP_TO_TWO, "board,board\n,1\n", "numbers in several cells"),
         (OPEN, "board,\nZoe,Al\n", "--unheaded answers"),
+        (UP_TO_TWO, "board,Write-in\nAnn,#NAME?\n", "took this for a formula"),
+        (UP_TO_TWO, "board\n#NAME?\n", "line 2: .* took this for a formula"),
         (SPREAD, "Ann,Ben,Cy,Write-in,Total\n1,,,Zoe,2\n", "needs each name's votes"),
     ],
 )
