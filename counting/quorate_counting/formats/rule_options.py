@@ -17,6 +17,7 @@ from quorate_counting.decision import (
     needs_electorate,
     with_casting_vote,
 )
+from quorate_counting.doubts import Doubts, assess
 from quorate_counting.formats.model import (
     MAX_VOTES,
     WHOLE_FILE,
@@ -178,6 +179,8 @@ class CountRules:
         # A file does not tell voters from their weights, so one number stands for both.
         context = Context(entitled=Headcount(entitled, entitled), withdrawn=withdrawn)
         result = replace(ballots, question=question, void=void).count(lot, context)
+        if result.unreviewed:  # written names may leave the question undecided
+            result = assess(question, result, Doubts(), weighted=True).result
         if self.casting_vote != "pending" and awaits_casting_vote(question, result):
             result = with_casting_vote(question, result, yes=self.casting_vote == "yes")
         return replace(ballots, question=question), result

@@ -225,6 +225,8 @@ class _SheetReader:
         """All rows that are no ballots: titles, totals, footers and repeated headers."""
         self._rows = self._separate_remarks(table.rows[header_index + 1 :])
         """The rows that are ballots."""
+        self.beside = set[int]()
+        """The columns without a heading beside the answer, once the layout is found."""
         if not self._rows:
             reason = "this was read as the header of a table, but no ballot follows"
             raise refusal(self._header.line, f"{excerpt(', '.join(self._header.filled))}: {reason}")
@@ -255,7 +257,7 @@ class _SheetReader:
         return max(len(row.cells) for row in (self._header, *self._rows))
 
     def _read_beside_unheaded(self, *, is_upright: bool) -> FileContent | None:
-        """Return a refused sheet's ballots, if its only fault is an answer in several columns."""
+        """Return a refused sheet's ballots, if its only fault is cells beside the answer."""
         rows = self._table.rows
         header_index = find_merged_header(rows, rows.index(self._header))
         header = rows[header_index]
@@ -272,7 +274,7 @@ class _SheetReader:
             content = reader.read(is_upright=is_upright)
         except BallotFileError:
             return None
-        return content if content.unheaded and filled <= set(content.unheaded.places) else None
+        return content if filled <= reader.beside else None
 
     def _read_columns(self, width: int, *, is_upright: bool) -> FileContent:
         """Return the ballots in the first `width` columns. Raises BallotFileError."""
@@ -296,6 +298,7 @@ class _SheetReader:
         answers.finish()
         self._check_and_report(answers.content, layout, ballots)
         answers.content.readings = list_readings(layout, answers, len(ballots))
+        self.beside = {column.index for column in find_unheaded_beside(layout)}
         if doubtful := find_doubtful(layout, self._cell_reader.question):
             places = tuple(column.index for column in doubtful)
             answers.content.unheaded = UnheadedColumns(self._header.line, places)
@@ -693,7 +696,7 @@ class _SheetReader:
             short_rows = []
         reason = f"there should be {width} cells, as in the header on line {self._header.line}"
         if long_rows and layout.shape != "candidates" and layout.columns[-1].index == width - 1:
-            reason += "; if the further cells continue the answer, add --unheaded answers"
+            reason += "; add --unheaded answers to count further cells, or --unheaded ignore"
         return [
             LineError(row.line, f"{excerpt(', '.join(row.cells))}: {reason}")
             for row in short_rows + long_rows[:MAX_ERRORS]

@@ -273,6 +273,24 @@ def test_cumulative_votes_for_written_names_are_counted_as_not_reviewed(count):
     assert "1 void" in out
 
 
+def test_written_names_that_could_win_leave_the_count_undecided(count):
+    Path("agm.toml").write_text(ELECTION)
+    sheet = "board\nAnn + Zoe\nAnn + Zoe\nBen + Zoe\nAnn; Ben\n"
+    options = "--election agm.toml --question board"
+    out, _ = count(sheet, options)
+    assert "are elected" not in out
+    assert "could not have changed" not in out
+    Path("agm.toml").write_text(ELECTION.replace('"Cy"]', '"Cy", "Zoe"]'))
+    assert "Ann and Zoe are elected" in count(sheet.replace(" +", ";"), options)[0]
+
+
+def test_notes_in_a_last_column_without_a_heading_do_not_stop_a_guessed_count(count):
+    sheet = "Ballot,Chair,\n1,Ann,\n2,Ann,smudged\n3,Ben,\n"
+    out, err = count(sheet, "--method plurality --question Chair")
+    assert out.startswith("Ann is elected")
+    assert "'smudged'" in err
+
+
 def test_written_names_stay_with_their_question(count):
     chair = '[[questions]]\nid = "chair"\ntext = "Chair?"\nchoices = ["Di"]\nwrite_ins = true\n'
     Path("agm.toml").write_text(f"{ELECTION}{chair}")
