@@ -8,7 +8,7 @@
  * Rule 2. A record that can't be had, or that has no result yet, is no alarm and no success.
  * Rule 3. Neither the vote nor its tracker is put on the page. A written name is, once a review has
  * decided whom it counts for, because only its voter knows if that is right. It stays hidden where
- * others use the browser.
+ * others use the browser: there every voter reads the same words about the review.
  */
 
 import { download, largeRecordMegabytes } from "../api/http.js";
@@ -19,7 +19,7 @@ import { button, hint, paragraph } from "../ui/components.js";
 import { make } from "../ui/dom.js";
 import { keyFor, localized } from "../ui/i18n.js";
 import { showsResults } from "./picture_check.js";
-import { ALARM, isDoubtful, isInCount, offerRecord, renderDecisions, renderVerdict, shownDecisions, summaryOf } from "./verdict.js";
+import { ALARM, isInCount, mayBeMisread, offerRecord, renderDecisions, renderVerdict, summaryOf } from "./verdict.js";
 
 /** @typedef {import("../voter/ballot_file.js").Ballot} Ballot */
 /** @typedef {import("../ui/dom.js").Child} Child */
@@ -98,15 +98,15 @@ async function report(record, ballots, shown, { findDrawing, isVoteHidden }) {
     const summary = summaryOf(verdict);
     const isProxy = Boolean(definition.meeting?.entitled.proxies.some(([, , card]) => card === number));
     const whose = isProxy && hint("check.proxy");
-    const decisions = shownDecisions(verdict, isVoteHidden);
-    if (decisions.length) reviewed.push(whose, renderDecisions(decisions));
+    const decisions = renderDecisions(verdict, isVoteHidden);
+    if (decisions) reviewed.push(whose, decisions);
     const rendered = renderVerdict({ ballot, definition, number, isVoteHidden }, { ...verdict, vote: null }, record);
     if (summary === "found.doubt" || summary === "found.missing") {
       for (const passed of rendered.querySelectorAll(".looks > :not(.flaw)")) passed.remove();
       rendered.classList.toggle("disproved", verdict.findings.length > 0);
       if (summary === "found.doubt") return [rendered]; // it holds for every ballot
       others.push(whose, rendered);
-    } else if (isInCount(verdict) && decisions.some(isDoubtful)) reviewed.push(hint("written.ballot"));
+    } else if (isInCount(verdict) && mayBeMisread(verdict, isVoteHidden)) reviewed.push(hint("written.ballot"));
     else if (isInCount(verdict)) counted[isProxy ? "proxies" : "own"]++;
     else if (summary === "found.withheld") others.push(whose, ...withheld(definition));
     else if (summary === "unaccepted.title") others.push(whose, rendered);

@@ -20,7 +20,7 @@ import { ballotHelp, headingOf, paperHelp } from "../ui/notices.js";
 import { isVoteHidden } from "../ui/session.js";
 import { showDeleted } from "./deleted.js";
 import { nextLinks } from "./next.js";
-import { isDoubtful, isInCount, renderDecisions, renderVerdict, shownDecisions } from "./verdict.js";
+import { isInCount, mayBeMisread, renderDecisions, renderVerdict } from "./verdict.js";
 
 const POLL_MS = 20_000; // and up to as much again, so that not all pages ask at once
 const JUST_CAST_MS = 35_000; // an open ballot asks more often, and the nodes have just accepted it
@@ -171,10 +171,9 @@ class Monitor {
       return;
     }
     const { verdict, record } = await this.#check();
-    const decisions = isInCount(verdict) ? shownDecisions(verdict, this.#subject.isVoteHidden) : [];
-    const isAsMeant = isInCount(verdict) && !decisions.some(isDoubtful);
+    const isAsMeant = isInCount(verdict) && !mayBeMisread(verdict, this.#subject.isVoteHidden);
     this.summary.replaceChildren(
-      decisions.length ? renderDecisions(decisions) : "",
+      isInCount(verdict) ? renderDecisions(verdict, this.#subject.isVoteHidden) : "",
       isAsMeant ? make("p", { class: "done" }, localized("check.counted")) : "",
     );
     this.#checkedRecord = status.record;

@@ -45,7 +45,7 @@ export function renderVerdict(subject, verdict, record) {
   const heading = summaryOf(verdict);
   if (heading === "unaccepted.title") return neverAccepted(unaccepted, paper);
   const isAlarm = heading === "found.missing" || heading === "found.doubt";
-  const isMisread = heading === "found.all" && shownDecisions(verdict, isVoteHidden).some(isDoubtful);
+  const isMisread = heading === "found.all" && mayBeMisread(verdict, isVoteHidden);
   const lines = checks.map(({ what, who = "", state }) =>
     make(
       "li",
@@ -72,14 +72,24 @@ export function renderVerdict(subject, verdict, record) {
   );
 }
 
-/** Return what a review has made of a ballot's written names, unless others use this browser. @param {Verdict} verdict */
-export const shownDecisions = ({ decisions }, isVoteHidden = false) => (isVoteHidden ? [] : (decisions ?? []));
-
 /** Return whether a review may have gone against a voter's intent. @param {import("../audit/write_ins.js").Decision} decision */
-export const isDoubtful = ({ isUnlike, name }) => isUnlike || !name;
+const isDoubtful = ({ isUnlike, name }) => isUnlike || !name;
 
-/** Say whom a voter's written names count for. @param {import("../audit/write_ins.js").Decision[]} decisions */
-export function renderDecisions(decisions) {
+/**
+ * Return whether a review keeps the page from saying that a vote counts as it was meant.
+ * Where others use the browser, any review does: the answer must not depend on the vote.
+ *
+ * @param {Verdict} verdict
+ */
+export function mayBeMisread({ decisions }, isVoteHidden = false) {
+  if (!decisions) return false;
+  return isVoteHidden || decisions.some(isDoubtful);
+}
+
+/** Say whom a voter's written names count for, or how to see that in private. @param {Verdict} verdict */
+export function renderDecisions({ decisions }, isVoteHidden = false) {
+  if (decisions && isVoteHidden) return make("div", { class: "note warn" }, paragraph("written.hidden"));
+  if (!decisions?.length) return "";
   const lines = decisions.map(({ exceedsLimit, name, spelling }) => {
     if (!name) return paragraph("written.invalid", { spelling });
     return paragraph(exceedsLimit ? "written.excess" : "written.accepted", { spelling, name });
