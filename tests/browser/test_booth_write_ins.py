@@ -245,9 +245,8 @@ def test_names_resemble_each_other_as_in_python(booth: Booth) -> None:
     texts = sorted({text for pair in (*ALIKE, *UNLIKE) for text in pair})
     pairs = [list(pair) for pair in product(texts, repeat=2)]
     for letter in map(chr, range(0xC0, 0x2B0)):
-        for plain in (fold(letter), spell_out(letter)):
-            if plain.isascii():
-                pairs.append([f"{letter}x", f"{plain}x"])
+        spellings = (fold(letter), spell_out(letter))
+        pairs += [[f"{letter}x", f"{plain}x"] for plain in spellings if plain.isascii()]
     rivals = ["Tom Park", "Ann"]
     found = booth.run(
         """const { findLookAlikes, findUnlike } = await import("/audit/resemblance.js");
@@ -355,6 +354,24 @@ def test_a_question_without_a_candidate_asks_for_a_name(page: Page) -> None:
     assert page.evaluate("read()") == []
     page.get_by_role("textbox", name="Name").fill("Zoe")
     assert page.evaluate("read()") == ["Zoe"]
+
+
+def test_a_shared_browser_tells_every_voter_the_same_about_a_review(page: Page) -> None:
+    moved = {"spelling": "Zoe", "name": "Ann", "isUnlike": True}
+    unreviewed, wrote_nothing, wrote_zoe = page.evaluate(
+        """async (cases) => {
+          await (await import("/ui/i18n.js")).loadCatalogues();
+          const { mayBeMisread, renderDecisions } = await import("/views/verdict.js");
+          return cases.map((verdict) =>
+            [mayBeMisread(verdict, true), renderDecisions(verdict, true).textContent ?? ""]);
+        }""",
+        [{"decisions": decisions} for decisions in (None, [], [moved])],
+    )
+    assert unreviewed == [False, ""]
+    assert wrote_nothing == wrote_zoe
+    is_in_doubt, text = wrote_zoe
+    assert is_in_doubt
+    assert "open your own link again" in text
 
 
 def test_summary_warns_once_of_a_withdrawn_candidate_who_is_written_in(page: Page) -> None:
