@@ -20,7 +20,13 @@ from quorate_client.sealed.definition import added_voters
 from quorate_counting.definition import ELECTION_CODES
 from quorate_counting.publishing.code_count import NO_DESK, CodeCount, NoCount, Recipient, Way
 from quorate_office.accounts.store import AccountStore
-from quorate_office.disclosures import ANY_ELECTION, EVERYBODY, LASTING, record_disclosure
+from quorate_office.disclosures import (
+    ANY_ELECTION,
+    EVERYBODY,
+    LASTING,
+    latest_numbers,
+    record_disclosure,
+)
 from quorate_office.paper_tellers import cluster_id
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.electorates.announced import Electorate
@@ -56,7 +62,7 @@ class _Start(NamedTuple):
 class _Row(NamedTuple):
     way: Way
     officer: str
-    numbers: list[int] | None
+    numbers: set[int] | None
     is_redirection: bool
 
 
@@ -196,10 +202,12 @@ def _read_rows(store: Store, election: Election, start: _Start) -> list[_Row]:
         "end": election.end_time.ToMicroseconds(),
         "has_later_votes": bool(election.meeting),  # which share its codes
     }
-    return [
-        _Row(Way(way), officer, json.loads(members), bool(is_redirection))
-        for way, officer, members, is_redirection in store.query(sql, values)
-    ]
+    rows = list[_Row]()
+    for way, officer, members, is_redirection in store.query(sql, values):
+        recorded = json.loads(members)
+        numbers = None if recorded is None else latest_numbers(store, recorded)
+        rows.append(_Row(Way(way), officer, numbers, bool(is_redirection)))
+    return rows
 
 
 def _outsiders(client: Client, store: Store, election: Election, numbers: set[int]) -> set[int]:
@@ -209,7 +217,8 @@ def _outsiders(client: Client, store: Store, election: Election, numbers: set[in
     try:
         if election.meeting:  # its entries have the roll's numbers, and can be removed again
             entries = added_voters(client.get_roll_log(electorate=election.electorate))
-            return numbers - {number for number, (kind, _) in entries.items() if kind != OWN_KEYS}
+            with_code = [number for number, (kind, _) in entries.items() if kind != OWN_KEYS]
+            return numbers - latest_numbers(store, with_code)
         sql = "SELECT number, login FROM codes WHERE number IN (SELECT value FROM json_each(?))"
         logins = dict[int, str](store.query(sql, (json.dumps(list(numbers)),)))
         voters = set[str]()

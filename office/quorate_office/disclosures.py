@@ -4,13 +4,14 @@ Rule 1. `record_disclosure` is the only writer. It is called before a code leave
         transaction that redirects it. If it raises, no code may leave.
 Rule 2. A row has members' roll numbers and no names, so erasing a member lowers no count.
 Rule 3. Only a hosted desk knows its officer. Anybody else has the folder, and so every code.
+Rule 4. A member who is removed and added again gets a new number, and keeps their disclosures.
 
 `code_count.py` adds the rows up for an election.
 """
 
 import json
 import time
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from hashlib import sha256
 
 from quorate_client.acting import acting_officer
@@ -51,6 +52,28 @@ def record_disclosure(
 
     if rows:
         retrying(insert)
+
+
+def record_renumbering(store: Store, new_by_former: Mapping[int, int]) -> None:
+    """Apply rule 4. Call it in the transaction that stores the new numbers."""
+    sql = """SELECT value FROM disclosures, json_each(members)
+        UNION SELECT number FROM renumberings"""
+    disclosed = {number for (number,) in store.query(sql)}
+    rows = [(former, new) for former, new in new_by_former.items() if former in disclosed]
+    with store.transaction() as database:
+        database.executemany("REPLACE INTO renumberings VALUES (?, ?)", rows)
+
+
+def latest_numbers(store: Store, numbers: Collection[int]) -> set[int]:
+    """Return the roll numbers that the members with these numbers were given last."""
+    new_by_former = dict[int, int](store.query("SELECT former, number FROM renumberings"))
+    latest = set[int]()
+    for number in numbers:
+        current = number
+        while current in new_by_former:
+            current = new_by_former[current]
+        latest.add(current)
+    return latest
 
 
 def _as_columns(numbers: Collection[int] | None) -> list[str]:

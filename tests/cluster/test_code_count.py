@@ -112,6 +112,28 @@ def test_erasing_a_member_and_deleting_the_ballots_lower_no_count(office):
     assert f"{NUMBER} 2 codes" in office.read("/certificate", "pool")
 
 
+def test_a_member_who_is_added_again_with_another_address_counts_once_and_by_name(office):
+    ann, _ = enrol(office, "archers", size=2)
+    enrol(office, "fencers", size=1)
+    for email in ("ada@example.org", "ada2@example.org"):
+        office.ada.post("/voter/strike", data={"name": ann, "sure": "yes"})
+        form = {"display_name": ann, "email": email, "group": "archers", "weight": "1"}
+        office.ada.post("/voter/save", data=form).raise_for_status()
+    office.announce("range", "archers")
+    office.ada.get("/letters/table", params={"batch": office.prepare_letters("range", ann)})
+    office.announce("foils", "fencers")
+    office.begin_meeting("archery", "archers")
+    draft = VoteDraft("Bows", (Question("bows", "Which?", ("Yew", "Ash"), "plurality"),))
+    vote = office.client.put_vote("archery", draft).name
+    assert office.client.set_attendance("archery", office.codes[ann].number)
+    assert office.client.open_vote("archery", vote)
+
+    expected = f"{NUMBER} 1 code. Redirected by Ada to another e-mail address: 1. {ann}"
+    assert expected in office.read("/election", vote)
+    assert expected in office.read("/election", "range")
+    assert f"{NUMBER} 0 codes." in office.read("/election", "foils")
+
+
 def change_mail_account(office):
     form = {"provider": "other", "server": office.mail_server.url, "sender": "ada@example.org"}
     office.ada.post("/settings/mail", data=form).raise_for_status()

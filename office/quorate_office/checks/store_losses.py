@@ -56,7 +56,7 @@ _LOST = {
         code="lost-electorates",
     ),
     **dict.fromkeys(
-        ("disclosures", "code_counts"),
+        ("disclosures", "code_counts", "renumberings"),
         Message(
             "the count of the codes that this desk showed or redirected could not be read; "
             "certificates may give no number",

@@ -26,6 +26,7 @@ from quorate_client import (
 )
 from quorate_client.api.roll import MAX_BATCH_CHANGES
 from quorate_common import sample_members
+from quorate_office.disclosures import record_renumbering
 from quorate_office.roll import intents
 from quorate_office.roll.cards import end_proxies, leave_meetings, unended_meetings
 from quorate_office.roll.credentials import CodeList, Letter
@@ -294,8 +295,16 @@ class RollUpdater:
                 return RollChanged(PutRollBatchOutcome.NAME_TAKEN, done)
             # The number or code was a removed voter's. Others may be returning too, so renew all.
             self._keep_former_names(remaining)
-            with self._code_list.saving():
-                self._issue(remaining, fresh=True)
+            self._renumber(remaining)
+
+    def _renumber(self, new: Sequence[Entry]) -> None:
+        """Give new voters other numbers and codes."""
+        codes = self._code_list
+        former = list(self._listed(new))
+        with codes.saving():
+            self._issue(new, fresh=True)
+            new_by_former = {letter.number: codes[letter.name].number for letter in former}
+            record_renumbering(codes.store, new_by_former)
 
     def _in_order_of_numbers(self, new: Sequence[Entry]) -> list[Entry]:
         numbers = {letter.name: letter.number for letter in self._listed(new)}

@@ -88,7 +88,8 @@ def salvage(folder: Path) -> None:
         create_tables(new)
         lost = _copy_rows(damaged_file.read_pages(path), new)
         _fall_back_on_files(new, folder, {loss.subject for loss in lost})
-        if Loss(electorates.DISCLOSURES.name) in lost:  # no count is better than one too low
+        counted = (electorates.DISCLOSURES, electorates.RENUMBERINGS)
+        if any(Loss(table.name) in lost for table in counted):  # better no count than one too low
             new.execute("DELETE FROM code_counts")
         if (folder / KEY_FILE).exists():  # the cluster has all that matters, and replaces the rest
             new.execute("INSERT OR IGNORE INTO office_head VALUES (1, ?, true)", (Head().written,))

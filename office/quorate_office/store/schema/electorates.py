@@ -66,4 +66,14 @@ CODE_COUNTS = Table(
 )
 """The electorates whose disclosures were recorded from their beginning."""
 
-TABLES = (ELECTORATES, MISDIRECTED, DISCLOSURES, CODE_COUNTS)
+RENUMBERINGS = Table(
+    "renumberings",
+    Holds.PERSONAL,
+    """
+    CREATE TABLE renumberings (former INTEGER PRIMARY KEY, number INTEGER NOT NULL);
+    """,
+    key=("former",),
+)
+"""The next roll number of each member with a disclosure who was removed and added again."""
+
+TABLES = (ELECTORATES, MISDIRECTED, DISCLOSURES, CODE_COUNTS, RENUMBERINGS)
