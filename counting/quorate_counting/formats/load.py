@@ -4,6 +4,7 @@ The format is detected from the content, not from the file's name: councils publ
 `.csv`. Each reader returns a `FileContent`, which this module fits to the counting method.
 """
 
+import re
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace
@@ -45,6 +46,7 @@ from quorate_counting.formats.workbook import is_workbook
 from quorate_counting.questions import MOTION_CHOICES, Question
 
 MAX_BYTES = 64 * 1024 * 1024
+_SIGN_OF_CELLS = re.compile(rb'\t|[,;]"')
 _SHEET_OPTIONS = (
     "sheet",
     "question",
@@ -196,7 +198,10 @@ def _read_text(utf8: bytes, options: CountOptions, read_options: ReadOptions) ->
 def _read_csv(utf8: bytes, read_options: ReadOptions) -> list[Table]:
     """Return the one table of a CSV text, read again as one column if its lines are lists."""
     tables = read_tables(utf8, "utf-8", read_options.sheet)
-    if is_one_column(tables[0].rows):
+    rows = tables[0].rows
+    # Under a merged heading, tabs and quoted cells would become parts of names.
+    has_cells = rows and len(rows[0].cells) > 1 and _SIGN_OF_CELLS.search(utf8)
+    if not has_cells and is_one_column(rows):
         # A line such as `"Alder","Birch"` cannot be read as one cell. The first reading stands.
         with suppress(InputError):
             return read_tables(utf8, "utf-8", one_column=True)

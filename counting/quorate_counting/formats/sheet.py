@@ -259,7 +259,10 @@ class _SheetReader:
     def _read_beside_unheaded(self, *, is_upright: bool) -> FileContent | None:
         """Return a refused sheet's ballots, if its only fault is cells beside the answer."""
         rows = self._table.rows
-        header_index = find_merged_header(rows, rows.index(self._header))
+        guessed_index = rows.index(self._header)
+        header_index = find_merged_header(rows, guessed_index)
+        if 0 < header_index < guessed_index:
+            return None  # this may be a ballot with a rare name, and no header below a title
         header = rows[header_index]
         below = rows[header_index + 1 :]
         # A line of CSV that is longer than the header may have slipped cells. In a workbook, the

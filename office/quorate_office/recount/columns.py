@@ -28,7 +28,7 @@ from quorate_counting.formats.sheet_cells import (
     vote_in_heading,
 )
 from quorate_counting.formats.sheet_layout import Column, find_header
-from quorate_counting.formats.table import Row, Table, fold, heading_key
+from quorate_counting.formats.table import MAX_HEADER_ROW, Row, Table, fold, heading_key
 from quorate_counting.questions import Question
 from quorate_office.paper import typed
 from quorate_office.paper.sheet_columns import Headings
@@ -83,7 +83,7 @@ def select_question(table: Table, declaration: Declaration, options: ReadOptions
     if not table.rows:
         raise refusal(WHOLE_FILE, "it is empty")
     errors = list[BallotFileError]()
-    for header_index in _possible_headers(table, declaration):
+    for header_index in _possible_headers(table, declaration, options.question):
         try:
             return _select_below(table, header_index, declaration, options)
         except BallotFileError as error:
@@ -96,7 +96,7 @@ def names_candidates(question: Question, cell: str) -> bool:
     return len(cell) <= typed.MAX_TYPED_CHARS and bool(typed.named_choices(question, cell))
 
 
-def _possible_headers(table: Table, declaration: Declaration) -> list[int]:
+def _possible_headers(table: Table, declaration: Declaration, wanted: str) -> list[int]:
     """Return the indexes of the rows that may be the header, the likeliest first."""
     question = declaration.question
     indexes = [find_header(table.rows, CellReader(question))]
@@ -104,7 +104,10 @@ def _possible_headers(table: Table, declaration: Declaration) -> list[int]:
     if known_index is not None:
         has_own_heading = any(_is_label(cell, question) for cell in table.rows[known_index].cells)
         indexes.insert(0 if has_own_heading else 1, known_index)
-    return list(dict.fromkeys([*indexes, 0]))
+    # Below a title, a lone heading looks like another title.
+    first_rows = enumerate(table.rows[:MAX_HEADER_ROW])
+    named = [index for index, row in first_rows if fold(wanted) in map(fold, row.filled)]
+    return list(dict.fromkeys([*indexes, 0, *named]))
 
 
 def _is_label(title: str, question: Question) -> bool:

@@ -291,6 +291,30 @@ def test_notes_in_a_last_column_without_a_heading_do_not_stop_a_guessed_count(co
     assert "'smudged'" in err
 
 
+@pytest.mark.parametrize(
+    "sheet",
+    [
+        "Board\t\nCy\tLee, Al\nDi\tLee, Al\nCy\tLee, Al\nDi\tCy\n",
+        'Board,\nCy,"Lee, Al"\nDi,"Lee, Al"\nCy,"Lee, Al"\nDi,Cy\n',
+    ],
+)
+def test_cells_under_a_lone_merged_heading_are_not_read_as_one(count, sheet):
+    options = "--method approval --seats 2"
+    assert "--unheaded answers" in count(sheet, options, exit_code=6)[1]
+    assert count(sheet, f"{options} --unheaded answers")[0].startswith("Cy and Lee, Al are")
+
+
+def test_ballot_with_a_rare_name_is_not_taken_for_a_merged_heading(count):
+    sheet = "Board;\nAl;\nZed;\nBen;faint\nBen;faint\nAl;\n"
+    assert "line 4: " in count(sheet, "--method plurality", exit_code=6)[1]
+
+
+@pytest.mark.parametrize("sheet", ["Board\nCy\nDi; Cy\n", ",Board,\n1,Cy,\n2,Di,Cy\n"])
+def test_question_names_a_lone_heading_below_a_title(count, sheet):
+    out, _ = count(f"Annual meeting\n{sheet}", f"{BOARD} --question board")
+    assert out.startswith("Cy and Di are elected")
+
+
 def test_written_names_stay_with_their_question(count):
     chair = '[[questions]]\nid = "chair"\ntext = "Chair?"\nchoices = ["Di"]\nwrite_ins = true\n'
     Path("agm.toml").write_text(f"{ELECTION}{chair}")
