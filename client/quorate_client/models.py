@@ -329,7 +329,7 @@ def parse_outcome(kind: type[T], number: int, request_id: bytes) -> T:
     return kind(number)
 
 
-Vote = Sequence[Sequence[int | str] | Sequence[Sequence[int]]]
+Vote = Sequence[Sequence[int | str] | Sequence[Sequence[int]] | Sequence[int | tuple[str, int]]]
 """The answers to all questions of an election, in their order; see `AsyncClient.cast_vote`."""
 
 

@@ -165,12 +165,8 @@ def _failure_in_prose(message: MimeMessage, prose: str) -> _Failure | None:
 
 def _prose_of(message: MimeMessage) -> str:
     """Return the text that a bounce has for people, without its copy of our mail."""
-    first_part = message
-    while first_part.get_content_maintype() == "multipart" and first_part.is_multipart():
-        parts = first_part.get_payload()
-        if not parts or not isinstance(parts[0], MimeMessage):
-            return ""
-        first_part = parts[0]
+    parts = (part for part in message.walk() if part.get_content_maintype() != "multipart")
+    first_part = next(parts, message)
     if first_part.get_content_maintype() != "text":  # it may be our mail, with its code
         return ""
     payload = first_part.get_payload(decode=True)
