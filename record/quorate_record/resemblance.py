@@ -127,10 +127,10 @@ def _is_part(words: Sequence[str], name_words: Sequence[str]) -> bool:
             unmatched.append(word)
 
     initials = [word for word in unmatched if len(word) == 1]
-    misspelt = [word for word in unmatched if len(word) != 1]
-    if len(misspelt) > 1:
+    typos = [word for word in unmatched if len(word) != 1]
+    if len(typos) > 1:
         return False
-    for word in [*misspelt, *initials]:  # an initial must not take the word that a typo needs
+    for word in [*typos, *initials]:  # an initial must not take the word that a typo needs
         meant = [other for other in unused if word == other[:1] or _is_typo(word, other)]
         if not meant:
             return False

@@ -356,7 +356,7 @@ def test_a_bounce_is_shown_and_a_resend_has_the_same_code(officer, server, elect
     officer.type("mail", "invite", election, "--yes")
     Path("inbox").write_text(
         "From MAILER-DAEMON Thu Jan  1 00:00:00 2030\nFrom: MAILER-DAEMON@example.org\n"
-        f"Subject: Undelivered\n\nMessage-ID: {server.to(CYN)[0]['Message-ID']}\n"
+        f"Subject: Undelivered: user unknown\n\nMessage-ID: {server.to(CYN)[0]['Message-ID']}\n"
     )
     assert "Undelivered" in officer.type("mail", "status", "--bounces", "inbox")
     assert states(officer, election)["Cyn"] == "bounced"

@@ -160,7 +160,7 @@ def _failure_in_prose(message: MimeMessage, prose: str) -> _Failure | None:
         return None
     reply = _SMTP_REPLY.search(prose)
     reason = reply[0] if reply else explanation_in(prose)
-    return _Failure(reason or subject or "returned", prose)
+    return _Failure(reason or subject or "returned", prose.strip() or subject)
 
 
 def _prose_of(message: MimeMessage) -> str:

@@ -64,9 +64,9 @@ function isPart(words, nameWords) {
     else unmatched.push(word);
   }
 
-  const misspelt = unmatched.filter((word) => !isInitial(word));
-  if (misspelt.length > 1) return false;
-  for (const word of [...misspelt, ...unmatched.filter(isInitial)]) {
+  const typos = unmatched.filter((word) => !isInitial(word));
+  if (typos.length > 1) return false;
+  for (const word of [...typos, ...unmatched.filter(isInitial)]) {
     const meant = unused.findIndex((other) => word === [...other][0] || isTypo(word, other));
     if (meant < 0) return false;
     unused.splice(meant, 1);
