@@ -7,7 +7,14 @@ from pathlib import Path
 
 import pytest
 
-from lifecycle import test_absence, test_bylaws, test_restores, test_sign_in, test_wrong_clock
+from lifecycle import (
+    test_absence,
+    test_bylaws,
+    test_disclosures,
+    test_restores,
+    test_sign_in,
+    test_wrong_clock,
+)
 from lifecycle.machine import ABSENCE, explore, has_bylaws, kind_of_story
 from lifecycle.script import ELECTORATES, OFFLINE_VOTES, OLD_ROLL, Step, found, parse_steps
 from lifecycle.steps import SCRIPTED
@@ -85,7 +92,7 @@ def test_script_is_read_back_from_the_command_that_repeats_it():
 def test_the_gate_takes_every_kind_of_step_and_mishap():
     scripted = {step.__name__ for step in SCRIPTED}
     assert set(" ".join(GATE.values()).split()) == KINDS - scripted
-    written_steps = [*test_sign_in.STEPS, *test_absence.STEPS]
+    written_steps = [*test_sign_in.STEPS, *test_absence.STEPS, *test_disclosures.BEGINNING]
     for steps, _ in (test_restores.STORIES | test_bylaws.STORIES).values():
         written_steps += steps
     for steps in test_wrong_clock.STORIES.values():

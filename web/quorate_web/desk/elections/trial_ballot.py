@@ -61,6 +61,7 @@ class TrialBallotPage(Page):
     preview: str
     """The address of the desk page to go back to. It also marks the ballot as a preview."""
     voted: bool = False
+    advice: tuple[()] = ()
 
 
 @dataclass(frozen=True, kw_only=True)
