@@ -139,7 +139,7 @@ def _is_part(words: Sequence[str], name_words: Sequence[str]) -> bool:
 
 
 def _is_typo(one: str, other: str) -> bool:
-    """Return whether two different words differ by one slip of the finger (rule 3)."""
+    """Return whether two different words differ by one typing mistake (rule 3)."""
     if not _DIGITS.isdisjoint(one + other):  # unit 1203 is not unit 1023
         return False
     short, long = sorted((one, other), key=len)
