@@ -94,7 +94,7 @@ def restart_node(
         # After Ctrl-C here, the request stays, so that `up` still starts the node.
         stop_processes({name: running}, GRACE_S)
         try:
-            has_new_supervisor = start_nodes(directory, profile, [name])
+            has_new_supervisor = _start_stopped_node(directory, profile, name)
         finally:
             with suppress(OSError):
                 request.unlink()
@@ -102,6 +102,22 @@ def restart_node(
     [node] = [node for node in profile.nodes if node.name == name]
     pid, status = _await_ready(directory, profile, node, timeout_s)
     return RestartedNode(name, pid, status.version, has_new_supervisor)
+
+
+def _start_stopped_node(directory: Path, profile: Profile, name: str) -> bool:
+    """Like `start_nodes`, for a node that has only just exited.
+
+    A busy `up` may not know of the exit yet, and then drops the request as fulfilled. The node's
+    log tells that from a start that has failed.
+    """
+    log = directory / LOGS / f"{name}.log"
+    line_at_exit = last_line(log)
+    try:
+        return start_nodes(directory, profile, [name])
+    except NotDone:
+        if last_line(log) != line_at_exit:
+            raise
+    return start_nodes(directory, profile, [name])
 
 
 def _await_ready(
