@@ -91,7 +91,7 @@ def counted(question, answers):
 
 @contextmanager
 def empty_vocabulary():
-    # As a property, the pattern is compiled anew each time, so no cached one is used or left.
+    # As a property, the pattern is compiled each time, so no cached one is used or left.
     uncached = property(vocabulary.Words.pattern.func)
     with (
         patch.object(vocabulary.Words, "pattern", uncached),
