@@ -21,6 +21,8 @@ _FORM = re.compile(r"\b(\w+) \{([^{}]*)\}")
 """Its groups are a plural category, and the text for it."""
 _ISOLATION = re.compile(r"</?bdi[^<>]*>|[\u2068\u2069]")
 """The marks around a value that keep its direction of writing apart from the sentence's."""
+_USUAL_COUNTS = range(30)
+"""These reach every category of whole numbers, except one that some languages have for millions."""
 
 
 class PluralText(str):
@@ -55,6 +57,19 @@ def inflect(text: str, values: Mapping[str, object]) -> str:
     if isinstance(text, PluralText):
         return _choose_forms(text.source, text.locale, values)
     return text
+
+
+def lacks_form(source: str, locale: Locale) -> bool:
+    """Return whether a plural in a translation has an empty form, or none for a usual count."""
+    needed = {"other", *(locale.plural_form(count) for count in _USUAL_COUNTS)}
+    plurals = PLURAL.findall(source)
+    if len(plurals) != source.count(", plural,"):
+        return True  # One is misspelt, so none of its forms can be chosen.
+    for _, written_forms in plurals:
+        written = {category for category, text in _FORM.findall(written_forms) if text.strip()}
+        if not needed <= written:
+            return True
+    return False
 
 
 def _choose_forms(source: str, locale: Locale, values: Mapping[str, object]) -> str:

@@ -7,14 +7,16 @@ from datetime import UTC, datetime
 import pytest
 from babel.messages.catalog import Catalog
 
-from quorate_office.i18n import DESK_LANGUAGES, LANGUAGES, read_catalogue
-from quorate_office.letters.wording import Wording
+from quorate_office.i18n import DESK_LANGUAGES, LANGUAGES, page_form, read_catalogue
+from quorate_office.letters.wording import TEXTS, Wording
 from quorate_web.i18n.update import (
     BOOTH,
     booth_files,
     booth_texts,
     is_for_voters,
     source_texts,
+    trustee_texts,
+    untranslated,
     updated_catalogue,
 )
 from quorate_web.server.i18n.locales import Localizer
@@ -56,6 +58,48 @@ def test_every_text_is_translated_with_the_same_placeholders(language: str) -> N
                 assert set(found) <= set(wanted), text
             else:
                 assert found == wanted, text
+
+
+def keyed_texts_with_a_singular() -> set[str]:
+    """Return both English forms of each text of a letter or script that depends on a count."""
+    forms = set[str]()
+    for texts in (TEXTS, booth_texts(), trustee_texts()):
+        for key, text in texts.items():
+            singular = texts.get(f"{key}.one")
+            if singular is not None:
+                forms |= {page_form(singular), page_form(text)}
+    return forms
+
+
+@pytest.mark.parametrize("language", TRANSLATED)
+def test_no_plural_form_is_empty_or_missing(language: str) -> None:
+    keyed_forms = keyed_texts_with_a_singular()
+    incomplete = [
+        message.id
+        for message in untranslated(read_catalogue(language))
+        if message.pluralizable or message.string or page_form(message.id) in keyed_forms
+    ]
+    assert incomplete == []
+
+
+@pytest.mark.parametrize(
+    ("language", "english", "translation"),
+    [
+        ("fr", ("a vote", "votes"), ("une voix", "de voix", "")),
+        ("fr", ("a vote", "votes"), ("une voix", "des voix")),
+        ("fr", "{} votes", "{} {0, plural, one {vote} other {}}"),
+        ("fr", "{} votes", "{} {0, plural, other {votes}}"),
+        ("fr", "{} votes", "{} {0, plural, one{vote} other {votes}}"),
+        ("pl", "{} votes", "{} {0, plural, one {głos} many {głosów} other {głosu}}"),
+    ],
+)
+def test_text_that_lacks_a_plural_form_counts_as_untranslated(
+    language: str, english: str | tuple[str, str], translation: str | tuple[str, ...]
+) -> None:
+    catalogue = Catalog(locale=language)
+    incomplete = catalogue.add(english, translation)
+    catalogue.add("Yes", "Oui")
+    assert untranslated(catalogue) == [incomplete]
 
 
 def test_the_booth_files_are_those_that_the_catalogues_generate() -> None:

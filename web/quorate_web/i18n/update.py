@@ -35,6 +35,7 @@ from quorate_office.i18n import (
     page_form,
     read_catalogue,
 )
+from quorate_office.i18n.plurals import lacks_form
 from quorate_office.letters.wording import TEXTS as LETTER_TEXTS
 from quorate_web.i18n.messages import source_messages
 from quorate_web.server.i18n.errors import DESK_TEXTS, EXTRACTED_FILE
@@ -188,6 +189,22 @@ def updated_catalogue(language: str, source: Catalog) -> Catalog:
     return updated
 
 
+def untranslated(catalogue: Catalog) -> list[Message]:
+    """Return the entries that lack their translation, or one of its plural forms."""
+    locale = Locale.parse(catalogue.locale)
+    entries = list[Message]()
+    for message in catalogue:
+        if not message.id:
+            continue
+        translation = message.string or ""
+        forms = [translation] if isinstance(translation, str) else translation
+        needed = catalogue.num_plurals if message.pluralizable else 1
+        whole_forms = [form for form in forms if form and not lacks_form(form, locale)]
+        if len(whole_forms) < needed:
+            entries.append(message)
+    return entries
+
+
 def _with_french_spaces(translation: str | Sequence[str]) -> str | tuple[str, ...]:
     """Return a text, or its plural forms, with the no-break spaces that keyboards lack."""
     if isinstance(translation, str):
@@ -311,7 +328,7 @@ def main() -> None:
     catalogues = {language: updated_catalogue(language, source) for language in languages}
     for language, catalogue in catalogues.items():
         _save(language, catalogue)
-        missing = sum(1 for message in catalogue if message.id and not any(message.string or ()))
+        missing = len(untranslated(catalogue))
         print(f"{language}.po: {missing} of {len(catalogue)} texts are untranslated")  # noqa: T201
     for path, content in (booth_files(catalogues) | trustee_files(catalogues)).items():
         path.write_text(content, "utf-8")
