@@ -212,6 +212,9 @@ class ActionOutcome(Outcome):
     TOO_MANY_NOTICES = 70
     HAS_NOT_CAST = 71
     ALREADY_DISPUTED = 72
+    NO_RESULT = 73
+    RESULT_NOT_FINAL = 74
+    TOO_MANY_REMARKS = 75
     NO_PAPER = 80
     HAS_CAST = 81
     ALREADY_MARKED = 82

@@ -105,6 +105,7 @@ class Client:
             finally:
                 self._closed = True
 
+    add_remark = _blocking(AsyncClient.add_remark)
     announce_election = _blocking(AsyncClient.announce_election)
     announce_sealed = _blocking(AsyncClient.announce_sealed)
     annul_election = _blocking(AsyncClient.annul_election)

@@ -70,6 +70,13 @@ class Notice(NamedTuple):
     text: str
 
 
+class Remark(NamedTuple):
+    """Show a text beside an election's result. It may be a sealed one."""
+
+    name: str
+    text: str
+
+
 class Dispute(NamedTuple):
     """Record that the member with this voter number says that they did not cast its ballot."""
 
@@ -335,6 +342,7 @@ UnsealedAction = (
     | DropElectorate
     | Annul
     | Delete
+    | Remark
     | Resume
     | Erase
     | Setting
@@ -364,6 +372,11 @@ def _(text: str) -> str:
 
 def _read_name(fields: FieldReader, field: str = "name") -> str:
     return fields.text(field, MAX_NAME_BYTES, least=1)
+
+
+def _read_text(fields: FieldReader) -> str:
+    """Read the text of a notice or a remark."""
+    return fields.text("text", MAX_NOTICE_BYTES, least=1)
 
 
 def _read_optional_hash(fields: FieldReader, field: str) -> bytes:
@@ -675,9 +688,14 @@ ACTION_TYPES: Mapping[str, ActionType] = {
     # Electorates and corrections.
     "notice": ActionType(
         _("posted a notice in %(name)s: %(text)s"),
-        lambda fields: Notice(_read_name(fields), fields.text("text", MAX_NOTICE_BYTES, least=1)),
+        lambda fields: Notice(_read_name(fields), _read_text(fields)),
         sealed=True,
         since=DataFormat.V6,
+    ),
+    "remark": ActionType(
+        _("added a remark to the result of %(name)s: %(text)s"),
+        lambda fields: Remark(_read_name(fields), _read_text(fields)),
+        since=DataFormat.V9,
     ),
     "disputed": ActionType(
         _("recorded that voter %(number)s disputes their ballot or paper mark in %(name)s"),

@@ -167,6 +167,15 @@ MESSAGES = {
     "ROLL_FROZEN": "the roll is frozen for a sealed election (see `quorate election freezes`)",
     "HAS_CAST": "the voter has voted in a sealed election, and keeps their keys until it is over",
     "TOO_MANY_NOTICES": "the ballot has 20 notices, and no more are allowed",
+    "NO_RESULT": (
+        "voting has not ended, so there is no result to add a remark to; to put a text on the "
+        "ballot, see `quorate election notice`"
+    ),
+    "RESULT_NOT_FINAL": (
+        "the result takes a remark once it is counted and published, and that of a secret ballot "
+        "once it is confirmed; see `quorate election show`"
+    ),
+    "TOO_MANY_REMARKS": "the result has 20 remarks, and no more are allowed",
     "HAS_NOT_CAST": "nobody has voted with this code; see `quorate election replace-code`",
     "ALREADY_DISPUTED": "this ballot is disputed already",
     "TOO_MANY_LATECOMERS": "the election allows no more members to be added",

@@ -1,4 +1,4 @@
-"""Officers' calls on electorates, and the signed actions that correct a running election."""
+"""Officers' calls on electorates, and the signed actions that correct an election."""
 
 from collections.abc import Iterable, Sequence
 
@@ -6,6 +6,7 @@ from quorate_client import validation
 from quorate_client.api.admin import AdminApi
 from quorate_client.api.base import Listing
 from quorate_client.api.roll import RollApi
+from quorate_client.errors import InvalidRequest
 from quorate_client.models import ActionResult
 from quorate_client.validation import MAX_PAGE_SIZE
 from quorate_common.data_format import DataFormat
@@ -81,6 +82,20 @@ class ElectorateApi(RollApi, AdminApi):
         """Put a signed notice on the ballot of a running election, for good (registrar)."""
         fields = {"text": validation.text(text, "text")}
         return await self._act_on_election("notice", election, fields, act_id, DataFormat.V6)
+
+    async def add_remark(
+        self, election: str, text: str, *, act_id: bytes | None = None
+    ) -> ActionResult:
+        """Add a signed remark to a published result, for good (registrar).
+
+        The count stays as it is. The result of a secret ballot must be confirmed first.
+        """
+        fields = {"name": election, "text": validation.text(text, "text")}
+        try:
+            return await self.submit_action("remark", fields, act_id=act_id)
+        except InvalidRequest:  # also the answer of a node that is too old for the action
+            await self._check_format(DataFormat.V9)
+            raise
 
     async def record_dispute(
         self, election: str, number: int, *, act_id: bytes | None = None

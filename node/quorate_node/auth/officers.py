@@ -8,6 +8,7 @@ well-formed.
 
 from collections.abc import Iterable
 from dataclasses import dataclass
+from functools import lru_cache
 from ssl import PEM_cert_to_DER_cert
 from typing import NamedTuple
 from urllib.parse import unquote
@@ -29,6 +30,7 @@ OFFICER_URI = "urn:quorate:officer:"
 NAME_URI = "urn:quorate:officer-name:"
 REGISTRAR = "registrar"
 OPERATOR = "operator"
+_MAX_CACHED_NAMES = 64
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,10 +48,25 @@ def calling_officer(context: grpc.aio.ServicerContext[object, object]) -> Office
     """Return the officer who makes a call."""
     uris = [uri.decode(errors="replace") for uri in context.auth_context().get("peer_uri", [])]
     roles = _find_roles(uris)
-    names = [unquote(uri.removeprefix(NAME_URI)) for uri in uris if uri.startswith(NAME_URI)]
-    name = names[0] if names else ", ".join(sorted(roles))
+    name = _find_name(uris) or ", ".join(sorted(roles))
     # The name is logged, so it must not contain control characters.
     return Officer(visible(name, replacement="?"), roles)
+
+
+@lru_cache(_MAX_CACHED_NAMES)
+def name_in_certificate(der: bytes) -> str:
+    """Return the name in a certificate that `officer_key` has accepted; "" if it has none."""
+    if not der:
+        return ""
+    extensions = x509.load_der_x509_certificate(der).extensions
+    names = extensions.get_extension_for_class(x509.SubjectAlternativeName).value
+    return _find_name(names.get_values_for_type(x509.UniformResourceIdentifier))
+
+
+def _find_name(uris: Iterable[str]) -> str:
+    """Return the officer's name that a certificate's URIs state, or ""."""
+    names = [unquote(uri.removeprefix(NAME_URI)) for uri in uris if uri.startswith(NAME_URI)]
+    return names[0] if names else ""
 
 
 def _find_roles(uris: Iterable[str]) -> frozenset[str]:

@@ -12,7 +12,7 @@ from quorate_node.admission.concurrency import StreamLimiter
 from quorate_node.application.queries import ElectionView, Stage, VotersElection
 from quorate_node.application.voting import Application
 from quorate_node.auth.audience import Reader, not_found
-from quorate_node.auth.officers import OPERATOR, REGISTRAR
+from quorate_node.auth.officers import OPERATOR, REGISTRAR, name_in_certificate
 from quorate_node.errors import invalid_field
 from quorate_node.services.common import (
     Context,
@@ -36,7 +36,7 @@ from quorate_proto.v1 import election_pb2 as pb
 from quorate_proto.v1 import election_pb2_grpc
 from quorate_record.formats.definition import needs_weights
 from quorate_replication import Outcome
-from quorate_replication.state.commands.corrections import Summary
+from quorate_replication.state.commands.corrections import SignedRemark, Summary
 from quorate_replication.state.election import Restore
 
 MIN_WATCH_INTERVAL_S = 1.0  # so that a watcher cannot time individual ballots
@@ -131,6 +131,17 @@ def _corrections_message(summary: Summary | None) -> pb.Corrections | None:
         extensions=map(timestamp, summary.extensions_us),
         closed_early=summary.closed_early,
         disputed_marks=summary.disputed_marks,
+        remarks=map(_remark_message, summary.remarks),
+    )
+
+
+def _remark_message(remark: SignedRemark) -> pb.Corrections.Remark:
+    row = remark.row
+    return pb.Corrections.Remark(
+        text=str(row.payload["text"]),
+        time=timestamp(row.at_us),
+        row=row.written,
+        officer=row.officer or name_in_certificate(remark.certificate),
     )
 
 

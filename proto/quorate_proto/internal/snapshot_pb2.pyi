@@ -414,6 +414,7 @@ class CorrectionsState(_message.Message):
     NOTICES_FIELD_NUMBER: _builtins.int
     DISPUTED_FIELD_NUMBER: _builtins.int
     DISPUTED_WEIGHTS_FIELD_NUMBER: _builtins.int
+    REMARKS_FIELD_NUMBER: _builtins.int
     added: _builtins.int
     may_add: _builtins.int
     rekeyed: _builtins.int
@@ -429,6 +430,10 @@ class CorrectionsState(_message.Message):
     def disputed_weights(self) -> _containers.RepeatedScalarFieldContainer[_builtins.int]:
         """parallel to disputed"""
 
+    @_builtins.property
+    def remarks(self) -> _containers.RepeatedScalarFieldContainer[_builtins.bytes]:
+        """since version 9: their rows of the audit log"""
+
     def __init__(
         self,
         *,
@@ -438,10 +443,11 @@ class CorrectionsState(_message.Message):
         notices: _abc.Iterable[_builtins.bytes] | None = ...,
         disputed: _abc.Iterable[_builtins.int] | None = ...,
         disputed_weights: _abc.Iterable[_builtins.int] | None = ...,
+        remarks: _abc.Iterable[_builtins.bytes] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["added", b"added", "disputed", b"disputed", "disputed_weights", b"disputed_weights", "may_add", b"may_add", "notices", b"notices", "rekeyed", b"rekeyed"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["added", b"added", "disputed", b"disputed", "disputed_weights", b"disputed_weights", "may_add", b"may_add", "notices", b"notices", "rekeyed", b"rekeyed", "remarks", b"remarks"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

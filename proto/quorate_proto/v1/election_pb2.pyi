@@ -481,7 +481,9 @@ Global___Restore: _TypeAlias = Restore  # noqa: Y015
 
 @_typing.final
 class Corrections(_message.Message):
-    """What officers have changed since the announcement. A sealed election's record has each as a signed row."""
+    """What officers have changed since the announcement. A sealed election's record has each as a signed row,
+    except the remarks.
+    """
 
     DESCRIPTOR: _descriptor.Descriptor
 
@@ -510,6 +512,37 @@ class Corrections(_message.Message):
         def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
         def WhichOneof(self, oneof_group: _Never) -> None: ...
 
+    @_typing.final
+    class Remark(_message.Message):
+        """A text that an officer added after the result. It changes no count."""
+
+        DESCRIPTOR: _descriptor.Descriptor
+
+        TEXT_FIELD_NUMBER: _builtins.int
+        TIME_FIELD_NUMBER: _builtins.int
+        ROW_FIELD_NUMBER: _builtins.int
+        OFFICER_FIELD_NUMBER: _builtins.int
+        text: _builtins.str
+        row: _builtins.bytes
+        """the signed row of the audit log"""
+        officer: _builtins.str
+        """the name in the row, or else in the signer's certificate; empty if neither has one"""
+        @_builtins.property
+        def time(self) -> _timestamp_pb2.Timestamp: ...
+        def __init__(
+            self,
+            *,
+            text: _builtins.str = ...,
+            time: _timestamp_pb2.Timestamp | None = ...,
+            row: _builtins.bytes = ...,
+            officer: _builtins.str = ...,
+        ) -> None: ...
+        _HasFieldArgType: _TypeAlias = _typing.Literal["time", b"time"]  # noqa: Y015
+        def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+        _ClearFieldArgType: _TypeAlias = _typing.Literal["officer", b"officer", "row", b"row", "text", b"text", "time", b"time"]  # noqa: Y015
+        def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+        def WhichOneof(self, oneof_group: _Never) -> None: ...
+
     ADDED_FIELD_NUMBER: _builtins.int
     MAY_ADD_FIELD_NUMBER: _builtins.int
     REKEYED_FIELD_NUMBER: _builtins.int
@@ -519,6 +552,7 @@ class Corrections(_message.Message):
     EXTENSIONS_FIELD_NUMBER: _builtins.int
     CLOSED_EARLY_FIELD_NUMBER: _builtins.int
     DISPUTED_MARKS_FIELD_NUMBER: _builtins.int
+    REMARKS_FIELD_NUMBER: _builtins.int
     added: _builtins.int
     """entries of its electorate"""
     may_add: _builtins.int
@@ -540,6 +574,10 @@ class Corrections(_message.Message):
     def extensions(self) -> _containers.RepeatedCompositeFieldContainer[_timestamp_pb2.Timestamp]:
         """each later end that was set, oldest first"""
 
+    @_builtins.property
+    def remarks(self) -> _containers.RepeatedCompositeFieldContainer[Global___Corrections.Remark]:
+        """oldest first"""
+
     def __init__(
         self,
         *,
@@ -552,10 +590,11 @@ class Corrections(_message.Message):
         extensions: _abc.Iterable[_timestamp_pb2.Timestamp] | None = ...,
         closed_early: _builtins.bool = ...,
         disputed_marks: _builtins.int | None = ...,
+        remarks: _abc.Iterable[Global___Corrections.Remark] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["_disputed_marks", b"_disputed_marks", "disputed_marks", b"disputed_marks"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["_disputed_marks", b"_disputed_marks", "added", b"added", "closed_early", b"closed_early", "disputed", b"disputed", "disputed_marks", b"disputed_marks", "disputed_weight", b"disputed_weight", "extensions", b"extensions", "may_add", b"may_add", "notices", b"notices", "rekeyed", b"rekeyed"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["_disputed_marks", b"_disputed_marks", "added", b"added", "closed_early", b"closed_early", "disputed", b"disputed", "disputed_marks", b"disputed_marks", "disputed_weight", b"disputed_weight", "extensions", b"extensions", "may_add", b"may_add", "notices", b"notices", "rekeyed", b"rekeyed", "remarks", b"remarks"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     _WhichOneofReturnType__disputed_marks: _TypeAlias = _typing.Literal["disputed_marks"]  # noqa: Y015
     _WhichOneofArgType__disputed_marks: _TypeAlias = _typing.Literal["_disputed_marks", b"_disputed_marks"]  # noqa: Y015

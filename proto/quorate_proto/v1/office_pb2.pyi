@@ -121,6 +121,11 @@ class _ActOutcomeEnumTypeWrapper(_enum_type_wrapper._EnumTypeWrapper[_ActOutcome
     """disputed: the entry has no ballot, so replace its keys instead"""
     ACT_OUTCOME_ALREADY_DISPUTED: _ActOutcome.ValueType  # 72
     """by another action"""
+    ACT_OUTCOME_NO_RESULT: _ActOutcome.ValueType  # 73
+    """remark: voting has not ended, so post a notice instead"""
+    ACT_OUTCOME_RESULT_NOT_FINAL: _ActOutcome.ValueType  # 74
+    """remark: the result has yet to be counted, published or confirmed"""
+    ACT_OUTCOME_TOO_MANY_REMARKS: _ActOutcome.ValueType  # 75
     ACT_OUTCOME_NO_PAPER: _ActOutcome.ValueType  # 80
     """the definition does not allow paper ballots"""
     ACT_OUTCOME_HAS_CAST: _ActOutcome.ValueType  # 81
@@ -246,6 +251,11 @@ ACT_OUTCOME_HAS_NOT_CAST: ActOutcome.ValueType  # 71
 """disputed: the entry has no ballot, so replace its keys instead"""
 ACT_OUTCOME_ALREADY_DISPUTED: ActOutcome.ValueType  # 72
 """by another action"""
+ACT_OUTCOME_NO_RESULT: ActOutcome.ValueType  # 73
+"""remark: voting has not ended, so post a notice instead"""
+ACT_OUTCOME_RESULT_NOT_FINAL: ActOutcome.ValueType  # 74
+"""remark: the result has yet to be counted, published or confirmed"""
+ACT_OUTCOME_TOO_MANY_REMARKS: ActOutcome.ValueType  # 75
 ACT_OUTCOME_NO_PAPER: ActOutcome.ValueType  # 80
 """the definition does not allow paper ballots"""
 ACT_OUTCOME_HAS_CAST: ActOutcome.ValueType  # 81

@@ -174,6 +174,10 @@ class OfficeServiceServicer:
         announce   {"definition", "electorate": {"count", "id", "root"}, "name"}
         As above, for a definition that has an electorate.
 
+        This needs data format 9. It names a sealed election by "name" too, and no election's record has its row.
+        remark     {"name", "text": 1 to 500 bytes}                   Shows a text beside the published result; that of a
+        sealed election must be confirmed. At most 20.
+
         About paper ballots (docs/internals/paper.md); they need data format 6, and a definition with "paper".
         paper          {"name", "number"}                             Marks an entry or a voting card for a paper ballot,
         for good. If sealed: {"election", "key", "number"},

@@ -160,6 +160,8 @@ class Corrections:
     """The audit log's row of each notice."""
     disputed: dict[int, int] = field(default_factory=dict[int, int])
     """By voter number, the weight of each ballot that its voter says they did not cast."""
+    remarks: tuple[bytes, ...] = ()
+    """The audit log's row of each remark on the result."""
 
     def save(self) -> pb.CorrectionsState | None:
         """Return its part of a snapshot record, if it has one."""
@@ -172,13 +174,21 @@ class Corrections:
             notices=self.notices,
             disputed=self.disputed.keys(),
             disputed_weights=self.disputed.values(),
+            remarks=self.remarks,
         )
 
     @classmethod
     def load(cls, record: pb.CorrectionsState) -> Self:
         """Restore it from a snapshot. Raises ValueError."""
         disputed = dict(zip(record.disputed, record.disputed_weights, strict=True))
-        return cls(record.added, record.may_add, record.rekeyed, tuple(record.notices), disputed)
+        return cls(
+            added=record.added,
+            may_add=record.may_add,
+            rekeyed=record.rekeyed,
+            notices=tuple(record.notices),
+            disputed=disputed,
+            remarks=tuple(record.remarks),
+        )
 
 
 Box_co = TypeVar("Box_co", bound=BallotBox, default=BallotBox, covariant=True)

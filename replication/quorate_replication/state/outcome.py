@@ -154,6 +154,9 @@ class Outcome(enum.IntEnum):
     TOO_MANY_NOTICES = 132
     HAS_NOT_CAST = 133
     ALREADY_DISPUTED = 134
+    NO_RESULT = 135
+    RESULT_NOT_FINAL = 136
+    TOO_MANY_REMARKS = 137
 
     # Paper ballots and shows of hands. `quorate/v1/office.proto` explains all but the first.
     ON_PAPER = 140

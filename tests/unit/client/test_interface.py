@@ -141,6 +141,7 @@ ARGUMENTS: dict[str, tuple[tuple[object, ...], dict[str, object]]] = {
     "put_note": (("here", {}), {}),
     "change_electorate": ((bytes(16), ()), {}),
     "disclose": (("lunch",), {}),
+    "add_remark": (("lunch", "The soup has declined."), {}),
     "post_notice": (("lunch", "Read soup for soap."), {}),
     **dict.fromkeys(("read_as", "use_read_token"), ((TOKEN,), {})),
     **dict.fromkeys(("mark_paper", "is_marked_for_paper", "record_dispute"), (("lunch", 1), {})),

@@ -77,6 +77,13 @@ ACTION_ERRORS: Mapping[ActionOutcome, Text] = {
     ActionOutcome.MEETING_NOT_ENDED: lazy("End the meeting first."),
     ActionOutcome.RESULT_TOO_LARGE: lazy("The result is too large to be kept without the ballots."),
     ActionOutcome.TOO_MANY_NOTICES: lazy("The ballot has as many notices as are allowed."),
+    ActionOutcome.NO_RESULT: lazy(
+        "There is no result yet. Until voting ends, you can put a notice on the ballot."
+    ),
+    ActionOutcome.RESULT_NOT_FINAL: lazy(
+        "You can add a remark once the result is published and final."
+    ),
+    ActionOutcome.TOO_MANY_REMARKS: lazy("The result has as many remarks as are allowed."),
     ActionOutcome.HAS_NOT_CAST: lazy("Nobody has voted with this code. Replace it instead."),
     ActionOutcome.ALREADY_DISPUTED: lazy("This ballot is already disputed."),
     ActionOutcome.ANOTHER_VOTE_OPEN: lazy("Another vote is open. Close it first."),

@@ -1,12 +1,16 @@
-"""The signed actions `notice`, `disputed` and `disclose`, and the summary of all corrections.
+"""The signed actions `notice`, `remark`, `disputed` and `disclose`, and a summary of corrections.
 
 A correction is anything that officers change after the announcement. A notice is a text that they
-add to the ballot. A dispute records that a member says that the ballot under their entry is not
-theirs. A disclosure makes public an election or a meeting that was for members only.
+add to the ballot, and a remark one that they add to the result. A dispute records that a member
+says that the ballot under their entry is not theirs. A disclosure makes public an election or a
+meeting that was for members only.
 
 Rule 1: a notice comes before the end, and stays for good.
 Rule 2: a dispute is about an entry that has a ballot, or a mark for paper. The ballot stays and
 counts, or the registrar could undo anybody's vote.
+Rule 3: a remark comes after the published result, stays for good, and changes no count. A sealed
+election takes it only once it is confirmed. No record has its row, since released audits refuse a
+row on their election that they do not know.
 """
 
 from typing import NamedTuple, cast
@@ -14,7 +18,7 @@ from typing import NamedTuple, cast
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.electorate import MAX_NOTICES
 from quorate_proto.signing.encoding import FieldReader, from_base64
-from quorate_record.action_types import Disclose, Dispute, Notice
+from quorate_record.action_types import Disclose, Dispute, Notice, Remark
 from quorate_record.formats import audit_log
 from quorate_record.formats.audit_log import Action
 from quorate_replication.state.ballot_box.contest import ContestBox
@@ -32,6 +36,13 @@ from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.store import StateStore
 
 
+class SignedRemark(NamedTuple):
+    """A remark's row, and the certificate (DER) that signed it. A lab has no certificates."""
+
+    row: Action
+    certificate: bytes
+
+
 class Summary(NamedTuple):
     """What officers have changed since an announcement; see `quorate.v1.Corrections`."""
 
@@ -44,6 +55,7 @@ class Summary(NamedTuple):
     extensions_us: tuple[int, ...]
     closed_early: bool
     disputed_marks: int | None = None
+    remarks: tuple[SignedRemark, ...] = ()
 
 
 def corrections_of(state: StateStore, election: Election) -> Summary:
@@ -58,6 +70,10 @@ def corrections_of(state: StateStore, election: Election) -> Summary:
     elif holds(election, ContestBox) and not election.annulled_because:
         planned_end_us = max([election.box.terms.ends_us, *extensions])
         closed_early = election.end_us < planned_end_us
+    remarks = [
+        SignedRemark(row, state.signed.signers.certificate(row.by))
+        for row in map(audit_log.read, corrections.remarks)
+    ]
     return Summary(
         added=corrections.added,
         may_add=corrections.may_add,
@@ -68,6 +84,7 @@ def corrections_of(state: StateStore, election: Election) -> Summary:
         extensions_us=extensions,
         closed_early=closed_early,
         disputed_marks=election.disputed_marks if corrections.disputed else None,
+        remarks=tuple(remarks),
     )
 
 
@@ -96,6 +113,32 @@ def post_sealed_notice(state: StateStore, act: pb.Act, row: Action) -> Outcome:
     if outcome is Outcome.ACCEPTED and election is not None:
         state.mutable(election).corrections.notices += (row.written,)
     return outcome
+
+
+def add_remark(state: StateStore, action: Remark, act: pb.Act, batch: pb.Batch) -> Outcome:
+    """Add a remark to the result of an election of any kind (rule 3)."""
+    election = state.elections.get(action.name)
+    if election is None:
+        return Outcome.ELECTION_NOT_FOUND
+    if election.annulled_because:
+        return Outcome.ELECTION_ANNULLED
+    if not state.is_closed(election):
+        return Outcome.NO_RESULT
+    if not _has_final_result(election):
+        return Outcome.RESULT_NOT_FINAL
+    if len(election.corrections.remarks) >= MAX_NOTICES:
+        return Outcome.TOO_MANY_REMARKS
+    state.mutable(election).corrections.remarks += (action_row(state, act, batch.clock_us),)
+    return Outcome.ACCEPTED
+
+
+def _has_final_result(election: Election) -> bool:
+    """Return whether a closed election's result is published and, if it is sealed, confirmed."""
+    if holds(election, SealedBox):
+        return election.box.last_actions is not None
+    if holds(election, ContestBox):
+        return election.box.published
+    return True  # a voter's own election has its result as soon as it closes
 
 
 def record_dispute(state: StateStore, election: Election, action: Dispute, *_: object) -> Outcome:

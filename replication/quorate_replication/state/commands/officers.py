@@ -123,7 +123,7 @@ def _answer_repeat(state: StateStore, act: pb.Act) -> Outcome:
 
 
 _NEVER_SHARED = frozenset(
-    {"draft", "notice", "disclose", "drop-electorate", "restore-done", "write-ins"}
+    {"draft", "notice", "remark", "disclose", "drop-electorate", "restore-done", "write-ins"}
     | {"meeting-show", "meeting-code", "meeting-hands"}
 )
 """The actions that stay out of every election's record, from format 6 on."""
@@ -412,6 +412,7 @@ HANDLERS: Mapping[str, Handler[Any]] = {
     "casting-vote": _on_election(decisions.give_casting_vote),
     "write-ins": _on_election(decisions.review_write_ins),
     "notice": _on_election(corrections.post_notice),
+    "remark": corrections.add_remark,
     "disputed": _on_election(corrections.record_dispute),
     "disclose": corrections.disclose,
     "drop-electorate": electorates.drop,

@@ -44,6 +44,7 @@ NEWER_ACTIONS = [
     (lambda client: client.withdraw_candidate("lunch", "1", "soup"), DataFormat.V5),
     (lambda client: client.post_notice("lunch", "Read soup for soap."), DataFormat.V6),
     (lambda client: client.set_clock_back(), DataFormat.V8),
+    (lambda client: client.add_remark("lunch", "The soup has declined."), DataFormat.V9),
 ]
 
 
