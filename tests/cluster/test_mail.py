@@ -337,6 +337,83 @@ def test_reminders_skip_who_has_voted_and_are_not_repeated_by_accident(
     assert (server.recipients, mailer.reminders(election)) == ([CYN, DAN], [tomorrow])
 
 
+def due_now(election):
+    mailer = Mailer(Path())
+    mailer.set_reminders(election, [datetime.now(UTC)])
+    return mailer
+
+
+@pytest.mark.parametrize("other", [("schedule", "--run"), ("remind", "--yes")])
+def test_a_reminder_that_another_command_sends_meanwhile_goes_out_once(
+    officer, server, election, monkeypatch, other
+):
+    due_now(election)
+    check_account = Mailer.check_account
+
+    def overtake(_mailer, _plan):
+        monkeypatch.setattr(Mailer, "check_account", check_account)
+        assert main(["mail", *other, election]) == 0
+
+    monkeypatch.setattr(Mailer, "check_account", overtake)
+    officer.type("mail", "schedule", election, "--run")
+    officer.type("mail", "schedule", election, "--run")
+    assert server.recipients == ADDRESSES
+
+
+def test_a_desk_that_has_noted_a_reminder_does_not_repeat_the_command(
+    officer, server, client, election
+):
+    mailer = due_now(election)
+    run = mailer.reminder_run(client, election)
+    officer.type("mail", "schedule", election, "--run")
+    mailer.send(client, Request(election, Kind.REMINDER, again=True), run=run)
+    assert server.recipients == ADDRESSES
+
+
+def interrupt_reminder(client, election):
+    mailer = due_now(election)
+
+    def die(progress):
+        if progress.sent:
+            raise KeyboardInterrupt
+
+    with pytest.raises(KeyboardInterrupt):
+        mailer.send_reminder(client, election, mailer.reminder_run(client, election), die)
+
+
+def test_the_next_run_finishes_an_interrupted_reminder(officer, server, client, election):
+    interrupt_reminder(client, election)
+    assert server.recipients == [ADA]
+    for _ in range(2):
+        officer.type("mail", "schedule", election, "--run")
+    assert server.recipients == ADDRESSES
+
+
+def test_an_old_interrupted_reminder_does_not_swallow_the_next(
+    officer, server, client, election, monkeypatch
+):
+    interrupt_reminder(client, election)
+    monkeypatch.setattr("quorate_office.mail.reminders.REMINDER_GAP_S", 0)
+    due_now(election)
+    officer.type("mail", "schedule", election, "--run")
+    assert server.recipients == [ADA, *ADDRESSES]
+
+
+def test_an_interrupted_reminder_is_dropped_when_voting_ends(officer, server, client, election):
+    interrupt_reminder(client, election)
+    client.close_election(election)
+    assert "no reminder is scheduled" in officer.type("mail", "schedule", election, "--run")
+    assert server.recipients == [ADA]
+
+
+def test_clearing_the_schedule_drops_a_noted_reminder(officer, server, client, election):
+    mailer = due_now(election)
+    run = mailer.reminder_run(client, election)
+    officer.type("mail", "schedule", election, "--clear")
+    assert mailer.send_reminder(client, election, run) is None
+    assert server.recipients == []
+
+
 def test_a_reminder_is_scheduled_only_for_the_time_of_voting(officer, election):
     for at, why in (("2020-01-01T00:00Z", "has passed"), ("2999-01-01T00:00Z", "is too late")):
         assert why in officer.type("mail", "schedule", election, "--at", at, exit_code=2)

@@ -1,6 +1,7 @@
 """`quorate mail`: e-mail to voters, from the registrar's machine."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Generator, Mapping, Sequence
+from contextlib import contextmanager
 from dataclasses import replace
 from datetime import UTC, datetime
 from pathlib import Path
@@ -344,7 +345,7 @@ def schedule(  # noqa: PLR0913 - its options
     ] = None,
     clear: Annotated[bool, typer.Option("--clear", help="Remove the scheduled ones.")] = False,
     run: Annotated[
-        bool, typer.Option("--run", help="Send the reminder if one is due, as the desk would.")
+        bool, typer.Option("--run", help="Send a due or unfinished reminder, as the desk would.")
     ] = False,
 ) -> None:
     """Show or change an election's scheduled reminders, which the desk sends while it runs.
@@ -358,13 +359,8 @@ def schedule(  # noqa: PLR0913 - its options
             mailer.add_reminders(client, election, new_times, clear=clear)
     elif clear:
         mailer.set_reminders(election, ())
-    if run:
-        with settings.client() as client:
-            due_requests = mailer.due_reminders(client)
-        for request in due_requests:
-            if request.election == election:
-                _send(settings, mailer, request, dry_run=False, wait=False, yes=True)
-                return
+    if run and _send_scheduled(settings, mailer, election):
+        return
     times = mailer.reminders(election)
     lines = [f"reminder: {format_time(time)}" for time in times] or ["no reminder is scheduled"]
     document = {"election": election, "reminders": [format_iso(time) for time in times]}
@@ -409,13 +405,7 @@ def _send(  # noqa: PLR0913 - the options
                 "warning: this mailing has begun, so no code is replaced now; to replace the codes "
                 "and write to everybody once more, add --again"
             )
-        document: dict[str, object] = {
-            "election": plan.audience.election.name,
-            "kind": request.kind.value,
-            "planned": plan.to_send,
-            "estimate_s": round(plan.estimate_s),
-            "voted": plan.audience.voted,
-        }
+        document = _plan_json(plan, request.kind)
         preview = [f"Subject: {plan.preview.subject}", "", *plan.preview.text.splitlines(), ""]
         if dry_run:
             document["counts"] = mail.counts_json(plan.counts)
@@ -428,16 +418,50 @@ def _send(  # noqa: PLR0913 - the options
             shown_preview = [] if yes else preview
             console.print_note(*shown_preview, *mail.plan_lines(plan, request.kind))
             confirm("Send?", yes=yes)
-        try:
-            with count_progress("mails", plan.to_send, shown=not settings.json) as show_count:
-
-                def show_progress(progress: Progress) -> None:
-                    show_count(progress.sent + progress.refused)
-
-                report = mailer.send(client, request, wait=wait, progress=show_progress)
-        except KeyboardInterrupt:
-            raise CommandInterrupted("interrupted; run this again to send the rest") from None
+        with _sending(settings, plan) as show_progress:
+            report = mailer.send(client, request, wait=wait, progress=show_progress)
     _print_report(mailer, plan, report, document, as_json=settings.json)
+
+
+def _send_scheduled(settings: Settings, mailer: Mailer, election: str) -> bool:
+    """Send a due or unfinished reminder. Returns false if there is none for this process."""
+    with settings.client() as client:
+        run = mailer.reminder_run(client, election)
+        if not run:
+            return False
+        is_due = any(due <= datetime.now(UTC) for due in mailer.reminders(election))
+        plan = mailer.plan(client, Request(election, Kind.REMINDER, again=is_due))
+        _print_warnings(mailer, plan)
+        mailer.check_account(plan)
+        if plan.to_send:
+            console.print_note(*mail.plan_lines(plan, Kind.REMINDER))
+        with _sending(settings, plan) as show_progress:
+            report = mailer.send_reminder(client, election, run, show_progress)
+    if report is None:
+        console.print_note("another desk or command has taken over the reminder")
+        return False
+    _print_report(mailer, plan, report, _plan_json(plan, Kind.REMINDER), as_json=settings.json)
+    return True
+
+
+@contextmanager
+def _sending(settings: Settings, plan: Plan) -> Generator[Callable[[Progress], None]]:
+    """Yield the function that shows a run's progress, and explain an interruption."""
+    try:
+        with count_progress("mails", plan.to_send, shown=not settings.json) as show_count:
+            yield lambda progress: show_count(progress.sent + progress.refused)
+    except KeyboardInterrupt:
+        raise CommandInterrupted("interrupted; run this again to send the rest") from None
+
+
+def _plan_json(plan: Plan, kind: Kind) -> dict[str, object]:
+    return {
+        "election": plan.audience.election.name,
+        "kind": kind.value,
+        "planned": plan.to_send,
+        "estimate_s": round(plan.estimate_s),
+        "voted": plan.audience.voted,
+    }
 
 
 def _print_warnings(mailer: Mailer, plan: Plan) -> None:

@@ -32,6 +32,7 @@ from quorate_office.mail.mailer import Mailer, Request, describe_reason
 from quorate_office.mail.meeting_mail import find_topic
 from quorate_office.mail.microsoft import keep_alive
 from quorate_office.mail.queue import Kind, MailQueue, new_token
+from quorate_office.mail.reminders import note_due_reminder
 from quorate_office.mail.runs import Note, Runs
 from quorate_office.mail.sending import Ending, Progress
 from quorate_office.roll.electorates.announced import Replaced
@@ -253,12 +254,10 @@ class BackgroundSender:
             self._may_have_left_runs = True
 
     def _note_reminder(self, election: str, notes: Runs) -> None:
-        with notes.store.transaction():  # another desk may have begun it meanwhile
-            scheduled = MailQueue(notes.store).reminders()
-            if any(name == election and due <= time.time() for name, due in scheduled):
-                run_id = notes.add(election, Kind.REMINDER, again=True, is_left=True)
-                if problem := self._missing_login(self._mailer([]), []):
-                    notes.leave(run_id, problem)
+        with notes.store.transaction():
+            run_id = note_due_reminder(notes, election)
+            if run_id and (problem := self._missing_login(self._mailer([]), [])):
+                notes.leave(run_id, problem)
 
     def _read_bounces(self) -> None:
         mailer = self._mailer([])

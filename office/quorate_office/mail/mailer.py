@@ -169,6 +169,30 @@ class Mailer(Carrier, Reminders, Tracking):
                     return Report(Ending.STOPPED, loop.progress, batch)
                 voters = self._refresh_voters(client, request, voters)
 
+    def send_reminder(
+        self,
+        client: Client,
+        election: str,
+        run: str,
+        progress: Callable[[Progress], None] = lambda _: None,
+    ) -> Report | None:
+        """Send a `reminder_run`, and close its note. Returns None if another sender has it."""
+        request = Request(election, Kind.REMINDER, again=True)
+        try:
+            report = self.send(client, request, progress=progress, run=run)
+        except BusyError:
+            with MailQueue.open(self._folder) as queue:
+                note = Runs(queue.store).find(run)
+            if note is None or note.has_begun:
+                return None
+            raise
+        if report.ending == Ending.STOPPED and not report.batch:  # it has ended meanwhile
+            return None
+        close = Runs.end if report.ending == Ending.DONE else Runs.leave
+        with MailQueue.open(self._folder) as queue:
+            sharing.retrying(partial(close, Runs(queue.store), run))
+        return report
+
     def composer(self, subject: Audience, kind: Kind, words: Words, language: str = "") -> Composer:
         """Return the composer of one kind of mail, by default in the organisation's language."""
         language = language or self.organisation.language
@@ -470,6 +494,8 @@ class Mailer(Carrier, Reminders, Tracking):
 
         def begin() -> None:
             runs.begin(run)
+            if plan.batch is None:
+                runs.join_new_batch(name, kind)
             runs.set_problem(name, kind, "")
 
         saved_batch = queue.save(

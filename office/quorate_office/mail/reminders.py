@@ -1,8 +1,15 @@
-"""Schedules reminders, and finds those that are due. The desk's job in `jobs.mail` sends them."""
+"""Schedules reminders, and notes those that are due as runs.
+
+Rule 1. A scheduled reminder is sent only as a noted run; see `runs`. All desks and commands that
+        find it due get the same note, so the first begins its batch and the others continue that.
+Rule 2. The transaction that begins the batch takes the reminder off the schedule. The note stays
+        until the run has ended, so the next desk or command continues after a kill.
+"""
 
 import time
 from collections.abc import Callable, Collection
 from datetime import UTC, datetime
+from functools import partial
 from pathlib import Path
 
 from quorate_client import Client, ElectionState, Meeting, MeetingState
@@ -12,9 +19,12 @@ from quorate_common.messages import Message
 from quorate_office.letters.mailing import election_or_meeting
 from quorate_office.mail.audience import require_whole_meeting
 from quorate_office.mail.planner import Request
-from quorate_office.mail.queue import Kind, MailQueue
+from quorate_office.mail.planning import REMINDER_GAP_S
+from quorate_office.mail.queue import PENDING, Kind, MailQueue
+from quorate_office.mail.runs import Note, Runs
 from quorate_office.organisation.mail_account import SettingError
 from quorate_office.roll.cards import unended_meetings
+from quorate_office.store.locks import retrying
 
 MAX_REMINDERS = 10
 
@@ -63,7 +73,10 @@ class Reminders:
             if len(times) > MAX_REMINDERS:
                 problem = f"at most {MAX_REMINDERS} reminders can be scheduled"
                 raise local_error(problem, code="mail-too-many-reminders", most=MAX_REMINDERS)
+            had_due = _has_due_reminder(queue, election)
             queue.set_reminders(election, sorted(times))
+            if had_due and not _has_due_reminder(queue, election):
+                _drop_waiting_run(Runs(queue.store), election)
 
     def due_reminders(self, client: Client) -> list[Request]:
         """Return the reminders to `send` now. Several that were missed become one.
@@ -80,6 +93,58 @@ class Reminders:
                     queue.set_reminders(name, [])
         open_names = [name for name in names if states.get(name) == ElectionState.OPEN]
         return [Request(name, Kind.REMINDER, again=True) for name in open_names]
+
+    def reminder_run(self, client: Client, election: str) -> str:
+        """Return the run of an election's due or unfinished reminder, or "" if there is none."""
+        is_due = any(request.election == election for request in self.due_reminders(client))
+        with MailQueue.open(self._folder, create=False) as queue:
+            runs = Runs(queue.store)
+            if is_due and (run := retrying(partial(note_due_reminder, runs, election))):
+                return run
+            note = runs.for_everybody(election, Kind.REMINDER)
+            if note is None or not note.has_begun:
+                return ""
+            if _states(client, [election]).get(election) != ElectionState.OPEN:
+                retrying(partial(runs.end, note.id))
+                return ""
+            return note.id
+
+
+def note_due_reminder(runs: Runs, election: str) -> str:
+    """Note the run of a due reminder, and return its id. It is "" if another has begun it since."""
+    queue = MailQueue(runs.store)
+    with runs.store.transaction():
+        if not _has_due_reminder(queue, election):
+            return ""
+        note = runs.for_everybody(election, Kind.REMINDER)
+        if note is not None and note.has_begun and not _is_under_way(queue, note):
+            runs.end(note.id)  # continuing it would swallow the new reminder
+        return runs.add(election, Kind.REMINDER, again=True, is_left=True)
+
+
+def _has_due_reminder(queue: MailQueue, election: str) -> bool:
+    return any(name == election and due <= time.time() for name, due in queue.reminders())
+
+
+def _drop_waiting_run(runs: Runs, election: str) -> None:
+    """End the run of a reminder that was taken off the schedule before its first mail."""
+    note = runs.for_everybody(election, Kind.REMINDER)
+    if note is not None and note.is_left and not note.has_begun:
+        runs.end(note.id)
+
+
+def _is_under_way(queue: MailQueue, note: Note) -> bool:
+    """Return whether a begun reminder waits on purpose, or has mail left and has sent lately."""
+    now = time.time()
+    if note.resume_at > now:
+        return True
+    reminders = [batch for batch in queue.batches(note.election) if batch.kind == Kind.REMINDER]
+    if not reminders:
+        return False
+    batch = reminders[-1]
+    has_mail_left = any(batch.counts[state] for state in PENDING)
+    last_active_at = max(batch.created, queue.last_sent(batch.id))
+    return has_mail_left and now - last_active_at < REMINDER_GAP_S
 
 
 def _states(client: Client, names: Collection[str]) -> dict[str, int]:

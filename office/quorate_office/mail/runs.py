@@ -69,6 +69,13 @@ class Runs:
         """Return a run's note, unless it has ended or was paused."""
         return next((note for note in self.all() if note.id == run), None)
 
+    def for_everybody(self, election: str, kind: Kind) -> Note | None:
+        """Return the note of a mail's run that is no resend, if there is one."""
+        for note in self.all():
+            if note.election == election and note.kind == kind and not note.is_resend:
+                return note
+        return None
+
     def voters(self, run: str) -> tuple[str, ...]:
         """Return the login ids of a resend."""
         query = "SELECT voter FROM mail_resends WHERE run = ? ORDER BY voter"
@@ -108,6 +115,17 @@ class Runs:
         with self.store.transaction() as database:
             update = "UPDATE mail_runs SET has_begun = 1, is_left = 0, resume_at = 0 WHERE id = ?"
             database.execute(update, (run,))
+
+    def join_new_batch(self, election: str, kind: Kind) -> None:
+        """Make a mail's waiting run continue the batch that another sender has just begun.
+
+        Otherwise it would begin its own, and everybody would get the mail twice.
+        """
+        with self.store.transaction() as database:
+            update = (
+                "UPDATE mail_runs SET has_begun = 1 WHERE (election, kind, resend) = (?, ?, '')"
+            )
+            database.execute(update, (election, kind))
 
     def rest(self, run: str, until: float) -> None:
         """Record that a run waits for the daily limit or the server."""
