@@ -158,6 +158,8 @@ class Client:
     get_read_token = _blocking(AsyncClient.get_read_token)
     get_receipt_keys = _blocking(AsyncClient.get_receipt_keys)
     get_relay = _blocking(AsyncClient.get_relay)
+    get_removal = _blocking(AsyncClient.get_removal)
+    get_rounds = _blocking(AsyncClient.get_rounds)
     get_results = _blocking(AsyncClient.get_results)
     get_undecided = _blocking(AsyncClient.get_undecided)
     get_retention = _blocking(AsyncClient.get_retention)

@@ -110,6 +110,8 @@ _METHODS_BY_COST = {
         "GetClusterStatus",
         "GetCreators",
         "GetRetention",
+        "GetRemoval",
+        "GetRounds",
         "GetMyEntry",
         "GetMeeting",
         "GetMyMeeting",

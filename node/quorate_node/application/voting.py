@@ -30,6 +30,8 @@ from quorate_node.application.queries import (
     list_answers,
 )
 from quorate_node.application.relay import RelayApplication
+from quorate_node.application.removals import Inquirer, find_removal
+from quorate_node.application.rounds import RoundQueries
 from quorate_node.application.secrecy import closing_warnings
 from quorate_node.application.signed_roll import SignedRollApplication
 from quorate_node.auth import audience
@@ -52,6 +54,7 @@ from quorate_replication.state.commands.sealed_ballots import precheck_ballot
 from quorate_replication.state.commands.voting import rejection_after_deletion
 from quorate_replication.state.election import Election
 from quorate_replication.state.quotas import Creators
+from quorate_replication.state.removals import Removal
 from quorate_replication.state.roll.voters import Voter
 
 MAX_CACHED_FORMS = 1000
@@ -219,6 +222,7 @@ class Application(AdminApplication):
     ) -> None:
         clock_us = clock.reading_us
         super().__init__(replica, clock, ResultQueries(replica, clock_us))
+        self.rounds = RoundQueries(replica, self.results)
         self._tokens = tokens
         self._clock_us = clock_us
         self.logins = Authenticator(
@@ -476,6 +480,12 @@ class Application(AdminApplication):
         """Return the read token of an election or meeting, by name or hash. Raises Refusal."""
         return await self._replica.read_latest(
             lambda state: audience.read_token_for(state, name, election_hash, applicant), timeout_s
+        )
+
+    async def get_removal(self, name: str, inquirer: Inquirer, timeout_s: float) -> Removal | None:
+        """Return what stays of a removed election or meeting. Raises NotCommitted."""
+        return await self._replica.read_latest(
+            lambda state: find_removal(state, name, inquirer), timeout_s
         )
 
     async def get_creators(self, timeout_s: float) -> Creators:

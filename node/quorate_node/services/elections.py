@@ -10,10 +10,12 @@ from google.protobuf.duration_pb2 import Duration
 from quorate_counting.rules import Headcount
 from quorate_node.admission.concurrency import StreamLimiter
 from quorate_node.application.queries import ElectionView, Stage, VotersElection
+from quorate_node.application.removals import Inquirer
+from quorate_node.application.rounds import Round
 from quorate_node.application.voting import Application
 from quorate_node.auth.audience import Reader, not_found
 from quorate_node.auth.officers import OPERATOR, REGISTRAR, name_in_certificate
-from quorate_node.errors import invalid_field
+from quorate_node.errors import Refusal, invalid_field
 from quorate_node.services.common import (
     Context,
     OfficerAuthorizer,
@@ -38,6 +40,7 @@ from quorate_record.formats.definition import needs_weights
 from quorate_replication import Outcome
 from quorate_replication.state.commands.corrections import SignedRemark, Summary
 from quorate_replication.state.election import Restore
+from quorate_replication.state.removals import Removal
 
 MIN_WATCH_INTERVAL_S = 1.0  # so that a watcher cannot time individual ballots
 MAX_WATCH_INTERVAL_S = 5.0  # a heartbeat
@@ -143,6 +146,31 @@ def _remark_message(remark: SignedRemark) -> pb.Corrections.Remark:
         row=row.written,
         officer=row.officer or name_in_certificate(remark.certificate),
     )
+
+
+def _removal_message(removal: Removal) -> pb.Removal:
+    return pb.Removal(
+        name=removal.name,
+        title=removal.title,
+        groups=removal.groups,
+        remove_time=timestamp(removal.at_us),
+        is_meeting=removal.is_meeting,
+        annulled_because=removal.reason,
+        identity=removal.identity,
+    )
+
+
+def _round_message(other: Round) -> pb.Round:
+    source = other.source
+    if not isinstance(source, Removal):
+        return pb.Round(election=election_message(source), read_token=other.read_token)
+    removed = pb.Election(
+        name=source.name,
+        title=source.title,
+        state=pb.ELECTION_STATE_ANNULLED,
+        annulled_because=source.reason,
+    )
+    return pb.Round(election=removed, read_token=other.read_token)
 
 
 def _my_election_message(listed: VotersElection) -> pb.MyElection:
@@ -461,6 +489,35 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
         creators = await self._application.get_creators(call_timeout(context))
         return pb.GetCreatorsResponse(
             groups=creators.groups, officers_alone=creators.officers_alone
+        )
+
+    @unary_rpc
+    async def GetRemoval(
+        self, request: pb.GetRemovalRequest, context: Context
+    ) -> pb.GetRemovalResponse:
+        bearer = None
+        if request.token:
+            with suppress(Refusal):  # a token from before a restore is as good as none
+                bearer = self._application.verify_token(request.token)
+        reader = self._officers.lister(context, include_members_only=request.as_officer)
+        reader = reader._replace(read_token=request.read_token)
+        inquirer = Inquirer(reader, bearer, request.code_lookup)
+        removal = await self._application.get_removal(request.name, inquirer, call_timeout(context))
+        if removal is None:
+            raise not_found("removed election or meeting of that name")
+        return pb.GetRemovalResponse(removal=_removal_message(removal))
+
+    @unary_rpc
+    async def GetRounds(
+        self, request: pb.GetRoundsRequest, context: Context
+    ) -> pb.GetRoundsResponse:
+        reader = self._officers.reader(context, request.read_token)
+        rounds = await self._application.rounds.find(request.name, call_timeout(context), reader)
+        if rounds is None:
+            raise not_found(UNKNOWN)
+        return pb.GetRoundsResponse(
+            earlier=None if rounds.earlier is None else _round_message(rounds.earlier),
+            later=map(_round_message, rounds.later),
         )
 
     @unary_rpc

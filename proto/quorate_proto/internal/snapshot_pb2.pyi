@@ -58,6 +58,7 @@ class SnapshotRecord(_message.Message):
     RETIRED_ELECTORATE_FIELD_NUMBER: _builtins.int
     ROLL_CALL_FIELD_NUMBER: _builtins.int
     RESTORE_FIELD_NUMBER: _builtins.int
+    REMOVAL_FIELD_NUMBER: _builtins.int
     roster: _builtins.bytes
     """since version 4: a Roster (command.proto)"""
     roll_row: _builtins.bytes
@@ -142,6 +143,10 @@ class SnapshotRecord(_message.Message):
     def restore(self) -> Global___RestoreState:
         """since version 7: one that no officer has dealt with yet"""
 
+    @_builtins.property
+    def removal(self) -> Global___RemovalState:
+        """since version 9"""
+
     def __init__(
         self,
         *,
@@ -177,12 +182,13 @@ class SnapshotRecord(_message.Message):
         retired_electorate: _builtins.bytes = ...,
         roll_call: Global___AnswerChunk | None = ...,
         restore: Global___RestoreState | None = ...,
+        removal: Global___RemovalState | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "answers", b"answers", "clock", b"clock", "creators", b"creators", "draft", b"draft", "election", b"election", "electorate", b"electorate", "footer", b"footer", "forgotten", b"forgotten", "former", b"former", "freeze", b"freeze", "header", b"header", "kind", b"kind", "late", b"late", "meeting", b"meeting", "meeting_part", b"meeting_part", "participation", b"participation", "profile", b"profile", "relay", b"relay", "replaced", b"replaced", "restore", b"restore", "retention_s", b"retention_s", "retired_electorate", b"retired_electorate", "roll_call", b"roll_call", "roll_row", b"roll_row", "roster", b"roster", "signed_roll", b"signed_roll", "signer", b"signer", "store", b"store", "store_chunk", b"store_chunk", "store_part", b"store_part", "voter", b"voter", "withdrawal", b"withdrawal"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "answers", b"answers", "clock", b"clock", "creators", b"creators", "draft", b"draft", "election", b"election", "electorate", b"electorate", "footer", b"footer", "forgotten", b"forgotten", "former", b"former", "freeze", b"freeze", "header", b"header", "kind", b"kind", "late", b"late", "meeting", b"meeting", "meeting_part", b"meeting_part", "participation", b"participation", "profile", b"profile", "relay", b"relay", "removal", b"removal", "replaced", b"replaced", "restore", b"restore", "retention_s", b"retention_s", "retired_electorate", b"retired_electorate", "roll_call", b"roll_call", "roll_row", b"roll_row", "roster", b"roster", "signed_roll", b"signed_roll", "signer", b"signer", "store", b"store", "store_chunk", b"store_chunk", "store_part", b"store_part", "voter", b"voter", "withdrawal", b"withdrawal"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "answers", b"answers", "clock", b"clock", "creators", b"creators", "draft", b"draft", "election", b"election", "electorate", b"electorate", "footer", b"footer", "forgotten", b"forgotten", "former", b"former", "freeze", b"freeze", "header", b"header", "kind", b"kind", "late", b"late", "meeting", b"meeting", "meeting_part", b"meeting_part", "participation", b"participation", "profile", b"profile", "relay", b"relay", "replaced", b"replaced", "restore", b"restore", "retention_s", b"retention_s", "retired_electorate", b"retired_electorate", "roll_call", b"roll_call", "roll_row", b"roll_row", "roster", b"roster", "signed_roll", b"signed_roll", "signer", b"signer", "store", b"store", "store_chunk", b"store_chunk", "store_part", b"store_part", "voter", b"voter", "withdrawal", b"withdrawal"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "answers", b"answers", "clock", b"clock", "creators", b"creators", "draft", b"draft", "election", b"election", "electorate", b"electorate", "footer", b"footer", "forgotten", b"forgotten", "former", b"former", "freeze", b"freeze", "header", b"header", "kind", b"kind", "late", b"late", "meeting", b"meeting", "meeting_part", b"meeting_part", "participation", b"participation", "profile", b"profile", "relay", b"relay", "removal", b"removal", "replaced", b"replaced", "restore", b"restore", "retention_s", b"retention_s", "retired_electorate", b"retired_electorate", "roll_call", b"roll_call", "roll_row", b"roll_row", "roster", b"roster", "signed_roll", b"signed_roll", "signer", b"signer", "store", b"store", "store_chunk", b"store_chunk", "store_part", b"store_part", "voter", b"voter", "withdrawal", b"withdrawal"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
-    _WhichOneofReturnType_kind: _TypeAlias = _typing.Literal["header", "clock", "voter", "election", "participation", "footer", "late", "creators", "withdrawal", "roster", "acts", "draft", "answers", "profile", "replaced", "signer", "signed_roll", "roll_row", "freeze", "former", "relay", "meeting", "meeting_part", "retention_s", "forgotten", "store", "store_chunk", "store_part", "electorate", "retired_electorate", "roll_call", "restore"]  # noqa: Y015
+    _WhichOneofReturnType_kind: _TypeAlias = _typing.Literal["header", "clock", "voter", "election", "participation", "footer", "late", "creators", "withdrawal", "roster", "acts", "draft", "answers", "profile", "replaced", "signer", "signed_roll", "roll_row", "freeze", "former", "relay", "meeting", "meeting_part", "retention_s", "forgotten", "store", "store_chunk", "store_part", "electorate", "retired_electorate", "roll_call", "restore", "removal"]  # noqa: Y015
     _WhichOneofArgType_kind: _TypeAlias = _typing.Literal["kind", b"kind"]  # noqa: Y015
     def WhichOneof(self, oneof_group: _WhichOneofArgType_kind) -> _WhichOneofReturnType_kind | None: ...
 
@@ -1881,6 +1887,67 @@ class WithdrawalState(_message.Message):
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___WithdrawalState: _TypeAlias = WithdrawalState  # noqa: Y015
+
+@_typing.final
+class RemovalState(_message.Message):
+    """What stays of an election that was annulled before its first ballot, or of a meeting that was deleted before its end."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    NAME_FIELD_NUMBER: _builtins.int
+    TITLE_FIELD_NUMBER: _builtins.int
+    GROUPS_FIELD_NUMBER: _builtins.int
+    AT_US_FIELD_NUMBER: _builtins.int
+    IDENTITY_FIELD_NUMBER: _builtins.int
+    ELECTORATE_ID_FIELD_NUMBER: _builtins.int
+    READ_TOKEN_FIELD_NUMBER: _builtins.int
+    CODE_TAGS_FIELD_NUMBER: _builtins.int
+    IS_MEETING_FIELD_NUMBER: _builtins.int
+    REASON_FIELD_NUMBER: _builtins.int
+    BALLOT_FIELD_NUMBER: _builtins.int
+    ANNOUNCED_US_FIELD_NUMBER: _builtins.int
+    name: _builtins.str
+    title: _builtins.str
+    at_us: _builtins.int
+    identity: _builtins.bytes
+    """the hash of an officer's definition, or the meeting's id"""
+    electorate_id: _builtins.bytes
+    read_token: _builtins.bytes
+    """if it was for members only"""
+    code_tags: _builtins.bytes
+    """8 bytes for each code of its electorate, ascending"""
+    is_meeting: _builtins.bool
+    reason: _builtins.str
+    """Only an election has the rest. The last two show whether it was a run-off."""
+    ballot: _builtins.bytes
+    """a hash of its groups and questions"""
+    announced_us: _builtins.int
+    """0: a voter created it"""
+    @_builtins.property
+    def groups(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]: ...
+    def __init__(
+        self,
+        *,
+        name: _builtins.str = ...,
+        title: _builtins.str = ...,
+        groups: _abc.Iterable[_builtins.str] | None = ...,
+        at_us: _builtins.int = ...,
+        identity: _builtins.bytes = ...,
+        electorate_id: _builtins.bytes = ...,
+        read_token: _builtins.bytes = ...,
+        code_tags: _builtins.bytes = ...,
+        is_meeting: _builtins.bool = ...,
+        reason: _builtins.str = ...,
+        ballot: _builtins.bytes = ...,
+        announced_us: _builtins.int = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["announced_us", b"announced_us", "at_us", b"at_us", "ballot", b"ballot", "code_tags", b"code_tags", "electorate_id", b"electorate_id", "groups", b"groups", "identity", b"identity", "is_meeting", b"is_meeting", "name", b"name", "read_token", b"read_token", "reason", b"reason", "title", b"title"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___RemovalState: _TypeAlias = RemovalState  # noqa: Y015
 
 @_typing.final
 class SignerState(_message.Message):

@@ -1520,6 +1520,182 @@ class WithdrawElectionResponse(_message.Message):
 Global___WithdrawElectionResponse: _TypeAlias = WithdrawElectionResponse  # noqa: Y015
 
 @_typing.final
+class GetRemovalRequest(_message.Message):
+    """If it was for members only, one of `read_token`, `token` and `code_lookup` must be a member's."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    NAME_FIELD_NUMBER: _builtins.int
+    READ_TOKEN_FIELD_NUMBER: _builtins.int
+    TOKEN_FIELD_NUMBER: _builtins.int
+    CODE_LOOKUP_FIELD_NUMBER: _builtins.int
+    AS_OFFICER_FIELD_NUMBER: _builtins.int
+    name: _builtins.str
+    """empty: the latest whose electorate had the token or the code"""
+    read_token: _builtins.bytes
+    """see AuthService.GetReadToken"""
+    token: _builtins.bytes
+    """it may be that of an electorate that is gone"""
+    code_lookup: _builtins.bytes
+    """as in GetChallengeRequest"""
+    as_officer: _builtins.bool
+    """it has an effect only with an officer's certificate, or in lab mode"""
+    def __init__(
+        self,
+        *,
+        name: _builtins.str = ...,
+        read_token: _builtins.bytes = ...,
+        token: _builtins.bytes = ...,
+        code_lookup: _builtins.bytes = ...,
+        as_officer: _builtins.bool = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["as_officer", b"as_officer", "code_lookup", b"code_lookup", "name", b"name", "read_token", b"read_token", "token", b"token"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___GetRemovalRequest: _TypeAlias = GetRemovalRequest  # noqa: Y015
+
+@_typing.final
+class GetRemovalResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    REMOVAL_FIELD_NUMBER: _builtins.int
+    @_builtins.property
+    def removal(self) -> Global___Removal: ...
+    def __init__(
+        self,
+        *,
+        removal: Global___Removal | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _typing.Literal["removal", b"removal"]  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["removal", b"removal"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___GetRemovalResponse: _TypeAlias = GetRemovalResponse  # noqa: Y015
+
+@_typing.final
+class Removal(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    NAME_FIELD_NUMBER: _builtins.int
+    TITLE_FIELD_NUMBER: _builtins.int
+    GROUPS_FIELD_NUMBER: _builtins.int
+    REMOVE_TIME_FIELD_NUMBER: _builtins.int
+    IS_MEETING_FIELD_NUMBER: _builtins.int
+    ANNULLED_BECAUSE_FIELD_NUMBER: _builtins.int
+    IDENTITY_FIELD_NUMBER: _builtins.int
+    name: _builtins.str
+    title: _builtins.str
+    is_meeting: _builtins.bool
+    annulled_because: _builtins.str
+    """the officer's reason; a meeting has none"""
+    identity: _builtins.bytes
+    """an election's `definition_hash`, or a meeting's id"""
+    @_builtins.property
+    def groups(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]: ...
+    @_builtins.property
+    def remove_time(self) -> _timestamp_pb2.Timestamp: ...
+    def __init__(
+        self,
+        *,
+        name: _builtins.str = ...,
+        title: _builtins.str = ...,
+        groups: _abc.Iterable[_builtins.str] | None = ...,
+        remove_time: _timestamp_pb2.Timestamp | None = ...,
+        is_meeting: _builtins.bool = ...,
+        annulled_because: _builtins.str = ...,
+        identity: _builtins.bytes = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _typing.Literal["remove_time", b"remove_time"]  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["annulled_because", b"annulled_because", "groups", b"groups", "identity", b"identity", "is_meeting", b"is_meeting", "name", b"name", "remove_time", b"remove_time", "title", b"title"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___Removal: _TypeAlias = Removal  # noqa: Y015
+
+@_typing.final
+class GetRoundsRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    NAME_FIELD_NUMBER: _builtins.int
+    READ_TOKEN_FIELD_NUMBER: _builtins.int
+    name: _builtins.str
+    read_token: _builtins.bytes
+    """see AuthService.GetReadToken"""
+    def __init__(
+        self,
+        *,
+        name: _builtins.str = ...,
+        read_token: _builtins.bytes = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["name", b"name", "read_token", b"read_token"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___GetRoundsRequest: _TypeAlias = GetRoundsRequest  # noqa: Y015
+
+@_typing.final
+class GetRoundsResponse(_message.Message):
+    """Rounds for members only are left out, unless the caller is an officer or has this election's read token."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    EARLIER_FIELD_NUMBER: _builtins.int
+    LATER_FIELD_NUMBER: _builtins.int
+    @_builtins.property
+    def earlier(self) -> Global___Round: ...
+    @_builtins.property
+    def later(self) -> _containers.RepeatedCompositeFieldContainer[Global___Round]:
+        """in the order of their announcements; 10 at most"""
+
+    def __init__(
+        self,
+        *,
+        earlier: Global___Round | None = ...,
+        later: _abc.Iterable[Global___Round] | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _typing.Literal["earlier", b"earlier"]  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["earlier", b"earlier", "later", b"later"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___GetRoundsResponse: _TypeAlias = GetRoundsResponse  # noqa: Y015
+
+@_typing.final
+class Round(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    ELECTION_FIELD_NUMBER: _builtins.int
+    READ_TOKEN_FIELD_NUMBER: _builtins.int
+    read_token: _builtins.bytes
+    """if it is for members only"""
+    @_builtins.property
+    def election(self) -> Global___Election:
+        """as in a list. One that was removed has only its name, title, state and reason"""
+
+    def __init__(
+        self,
+        *,
+        election: Global___Election | None = ...,
+        read_token: _builtins.bytes = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _typing.Literal["election", b"election"]  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["election", b"election", "read_token", b"read_token"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___Round: _TypeAlias = Round  # noqa: Y015
+
+@_typing.final
 class GetCreatorsRequest(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 

@@ -90,6 +90,16 @@ class ElectionServiceStub:
                 request_serializer=quorate__proto_dot_v1_dot_election__pb2.WithdrawElectionRequest.SerializeToString,
                 response_deserializer=quorate__proto_dot_v1_dot_election__pb2.WithdrawElectionResponse.FromString,
                 _registered_method=True)
+        self.GetRemoval = channel.unary_unary(
+                '/quorate.v1.ElectionService/GetRemoval',
+                request_serializer=quorate__proto_dot_v1_dot_election__pb2.GetRemovalRequest.SerializeToString,
+                response_deserializer=quorate__proto_dot_v1_dot_election__pb2.GetRemovalResponse.FromString,
+                _registered_method=True)
+        self.GetRounds = channel.unary_unary(
+                '/quorate.v1.ElectionService/GetRounds',
+                request_serializer=quorate__proto_dot_v1_dot_election__pb2.GetRoundsRequest.SerializeToString,
+                response_deserializer=quorate__proto_dot_v1_dot_election__pb2.GetRoundsResponse.FromString,
+                _registered_method=True)
         self.GetCreators = channel.unary_unary(
                 '/quorate.v1.ElectionService/GetCreators',
                 request_serializer=quorate__proto_dot_v1_dot_election__pb2.GetCreatorsRequest.SerializeToString,
@@ -198,6 +208,22 @@ class ElectionServiceServicer:
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def GetRemoval(self, request, context):
+        """Returns what stays of an election that was removed in that way, or of a meeting that was deleted before its end.
+        NOT_FOUND if there was none, once its name is used again, and for a caller who could not read it.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def GetRounds(self, request, context):
+        """Returns an election's run-offs, and the round that it follows. They are recognised by their ballots; see
+        docs/reference/counting-methods.md. NOT_FOUND if there is no such election.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def GetCreators(self, request, context):
         """Returns the groups that may create elections. The default is every voter.
         """
@@ -276,6 +302,16 @@ def add_ElectionServiceServicer_to_server(servicer, server):
                     servicer.WithdrawElection,
                     request_deserializer=quorate__proto_dot_v1_dot_election__pb2.WithdrawElectionRequest.FromString,
                     response_serializer=quorate__proto_dot_v1_dot_election__pb2.WithdrawElectionResponse.SerializeToString,
+            ),
+            'GetRemoval': grpc.unary_unary_rpc_method_handler(
+                    servicer.GetRemoval,
+                    request_deserializer=quorate__proto_dot_v1_dot_election__pb2.GetRemovalRequest.FromString,
+                    response_serializer=quorate__proto_dot_v1_dot_election__pb2.GetRemovalResponse.SerializeToString,
+            ),
+            'GetRounds': grpc.unary_unary_rpc_method_handler(
+                    servicer.GetRounds,
+                    request_deserializer=quorate__proto_dot_v1_dot_election__pb2.GetRoundsRequest.FromString,
+                    response_serializer=quorate__proto_dot_v1_dot_election__pb2.GetRoundsResponse.SerializeToString,
             ),
             'GetCreators': grpc.unary_unary_rpc_method_handler(
                     servicer.GetCreators,
@@ -591,6 +627,60 @@ class ElectionService:
             '/quorate.v1.ElectionService/WithdrawElection',
             quorate__proto_dot_v1_dot_election__pb2.WithdrawElectionRequest.SerializeToString,
             quorate__proto_dot_v1_dot_election__pb2.WithdrawElectionResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def GetRemoval(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/quorate.v1.ElectionService/GetRemoval',
+            quorate__proto_dot_v1_dot_election__pb2.GetRemovalRequest.SerializeToString,
+            quorate__proto_dot_v1_dot_election__pb2.GetRemovalResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def GetRounds(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/quorate.v1.ElectionService/GetRounds',
+            quorate__proto_dot_v1_dot_election__pb2.GetRoundsRequest.SerializeToString,
+            quorate__proto_dot_v1_dot_election__pb2.GetRoundsResponse.FromString,
             options,
             channel_credentials,
             insecure,

@@ -72,6 +72,14 @@ class ElectionServiceStub:
     annulled: its ballots are discarded, and queries return the reason. PERMISSION_DENIED without the registrar's
     certificate, except in lab mode.
     """
+    GetRemoval: _grpc.UnaryUnaryMultiCallable[_election_pb2.GetRemovalRequest, _election_pb2.GetRemovalResponse]
+    """Returns what stays of an election that was removed in that way, or of a meeting that was deleted before its end.
+    NOT_FOUND if there was none, once its name is used again, and for a caller who could not read it.
+    """
+    GetRounds: _grpc.UnaryUnaryMultiCallable[_election_pb2.GetRoundsRequest, _election_pb2.GetRoundsResponse]
+    """Returns an election's run-offs, and the round that it follows. They are recognised by their ballots; see
+    docs/reference/counting-methods.md. NOT_FOUND if there is no such election.
+    """
     GetCreators: _grpc.UnaryUnaryMultiCallable[_election_pb2.GetCreatorsRequest, _election_pb2.GetCreatorsResponse]
     """Returns the groups that may create elections. The default is every voter."""
     SetCreators: _grpc.UnaryUnaryMultiCallable[_election_pb2.SetCreatorsRequest, _election_pb2.SetCreatorsResponse]
@@ -122,6 +130,14 @@ class ElectionServiceAsyncStub(ElectionServiceStub):
     """Withdraws an election. Before its first ballot it is removed and its name is free again. Afterwards it is
     annulled: its ballots are discarded, and queries return the reason. PERMISSION_DENIED without the registrar's
     certificate, except in lab mode.
+    """
+    GetRemoval: _aio.UnaryUnaryMultiCallable[_election_pb2.GetRemovalRequest, _election_pb2.GetRemovalResponse]  # type: ignore[assignment]
+    """Returns what stays of an election that was removed in that way, or of a meeting that was deleted before its end.
+    NOT_FOUND if there was none, once its name is used again, and for a caller who could not read it.
+    """
+    GetRounds: _aio.UnaryUnaryMultiCallable[_election_pb2.GetRoundsRequest, _election_pb2.GetRoundsResponse]  # type: ignore[assignment]
+    """Returns an election's run-offs, and the round that it follows. They are recognised by their ballots; see
+    docs/reference/counting-methods.md. NOT_FOUND if there is no such election.
     """
     GetCreators: _aio.UnaryUnaryMultiCallable[_election_pb2.GetCreatorsRequest, _election_pb2.GetCreatorsResponse]  # type: ignore[assignment]
     """Returns the groups that may create elections. The default is every voter."""
@@ -236,6 +252,26 @@ class ElectionServiceServicer(metaclass=_abc_1.ABCMeta):
         """Withdraws an election. Before its first ballot it is removed and its name is free again. Afterwards it is
         annulled: its ballots are discarded, and queries return the reason. PERMISSION_DENIED without the registrar's
         certificate, except in lab mode.
+        """
+
+    @_abc_1.abstractmethod
+    def GetRemoval(
+        self,
+        request: _election_pb2.GetRemovalRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_election_pb2.GetRemovalResponse, _abc.Awaitable[_election_pb2.GetRemovalResponse]]:
+        """Returns what stays of an election that was removed in that way, or of a meeting that was deleted before its end.
+        NOT_FOUND if there was none, once its name is used again, and for a caller who could not read it.
+        """
+
+    @_abc_1.abstractmethod
+    def GetRounds(
+        self,
+        request: _election_pb2.GetRoundsRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_election_pb2.GetRoundsResponse, _abc.Awaitable[_election_pb2.GetRoundsResponse]]:
+        """Returns an election's run-offs, and the round that it follows. They are recognised by their ballots; see
+        docs/reference/counting-methods.md. NOT_FOUND if there is no such election.
         """
 
     @_abc_1.abstractmethod

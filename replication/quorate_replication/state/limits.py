@@ -85,6 +85,10 @@ MAX_REASON_BYTES = action_types.MAX_REASON_BYTES
 MAX_WITHDRAWALS = 10_000
 """The latest withdrawals are remembered, so that their requests can be repeated."""
 
+MAX_REMOVALS = 200
+MAX_REMOVED_CODES = 400_000
+"""The removals that are kept, and the codes in all of them. One removal fits a snapshot record."""
+
 MAX_ELECTIONS_V1 = 10_000
 MAX_EXTENSIONS_V1 = 100
 """These two apply to batches of format 1."""

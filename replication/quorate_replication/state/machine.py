@@ -160,7 +160,7 @@ class Elections(StateStore):
             case "extend_election":
                 return self._extend_election(command.extend_election, batch)
             case "withdraw_election":
-                return self._withdraw_election(command.withdraw_election)
+                return self._withdraw_election(command.withdraw_election, batch)
             case "set_creators":
                 return self._set_creators(command.set_creators, batch)
             case "set_members":
@@ -267,13 +267,13 @@ class Elections(StateStore):
             return Outcome.NOT_CREATOR
         return extend(self, election, command.request_id, command.end_us, batch)
 
-    def _withdraw_election(self, command: pb.WithdrawElection) -> Outcome:
+    def _withdraw_election(self, command: pb.WithdrawElection, batch: pb.Batch) -> Outcome:
         if not _is_request_id(command.request_id):
             return Outcome.MALFORMED
         earlier = self.withdrawals.get(command.request_id)
         if earlier is not None:
             return earlier.outcome if earlier.name == command.name else Outcome.REQUEST_ID_REUSED
-        return withdraw(self, command.request_id, command.name, command.reason)
+        return withdraw(self, command.request_id, command.name, command.reason, batch)
 
     def _set_creators(self, command: pb.SetCreators, batch: pb.Batch) -> Outcome:
         """Set the groups that may create elections."""

@@ -54,6 +54,7 @@ from quorate_replication.state.meetings.meeting import Meeting
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.paper import Paper
 from quorate_replication.state.quotas import Creators
+from quorate_replication.state.removals import Removal
 from quorate_replication.state.roll.freezes import Freeze
 from quorate_replication.state.roll.signed import FrozenRollLog, SignedRoll
 from quorate_replication.state.roll.signers import Signer
@@ -98,6 +99,7 @@ _RECORD_ORDER = {
     "store_chunk": 20,
     "store_part": 21,
     "restore": 22,
+    "removal": 23,
 }
 """The section of each kind of record. A stream never returns to an earlier section.
 
@@ -173,7 +175,7 @@ class SnapshotLoader:
                 self._load_header(record.header)
             case "clock" | "roster":
                 self._load_clock_or_config(record)
-            case "creators" | "withdrawal" | "acts" | "draft":
+            case "creators" | "withdrawal" | "removal" | "acts" | "draft":
                 self._load_officers_record(record)
             case "signer" | "signed_roll" | "roll_row":
                 self._load_roll_record(record)
@@ -240,7 +242,7 @@ class SnapshotLoader:
         self.state.clock = ClusterClock(tuple(clock.members), readings, clock.cluster_us)
 
     def _load_officers_record(self, record: pb.SnapshotRecord) -> None:
-        """Load the groups of creators, a withdrawal, a draft, or rows of the audit log."""
+        """Load the groups of creators, a withdrawal, a removal, a draft, or audit log rows."""
         if record.HasField("creators"):
             creators = record.creators
             self.state.creators = Creators(
@@ -248,6 +250,8 @@ class SnapshotLoader:
             )
         elif record.HasField("withdrawal"):
             self._load_withdrawal(record.withdrawal)
+        elif record.HasField("removal"):
+            self.state.removals.add(Removal.load(record.removal))
         elif record.HasField("draft"):
             draft = record.draft
             _check_ascending(self._last_draft, [draft.name])
@@ -655,6 +659,8 @@ def _frames_of(frozen: FrozenElections) -> Iterator[bytes]:
     yield from map(_frame, frozen.office.records())
     for restore in frozen.restores:
         yield _frame(pb.SnapshotRecord(restore=restore.save()))
+    for removal in frozen.removals:
+        yield _frame(pb.SnapshotRecord(removal=removal.save()))
 
 
 def _election_frames(election: Election) -> Iterator[bytes]:

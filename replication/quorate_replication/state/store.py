@@ -34,6 +34,7 @@ from quorate_replication.state.meetings.meeting import Meeting, Meetings
 from quorate_replication.state.office_store import FrozenOfficeStore, OfficeStore
 from quorate_replication.state.quotas import Creators, Quotas
 from quorate_replication.state.relays import Relay, Relays
+from quorate_replication.state.removals import Removal, Removals
 from quorate_replication.state.roll.freezes import Freeze, FreezeRules, Freezes
 from quorate_replication.state.roll.signed import ClusterRoll, FrozenRollLog, SignedRoll
 from quorate_replication.state.roll.signers import Signer
@@ -69,6 +70,7 @@ class FrozenElections:
     retired_electorates: tuple[bytes, ...] = ()
     """The ids of electorates that are gone, and may not be used again."""
     restores: tuple[Restore, ...] = ()
+    removals: tuple[Removal, ...] = ()
 
     def dismantle(self) -> Iterator[None]:
         """Free the view in short steps. It is unusable afterwards; shared data is not affected."""
@@ -117,6 +119,7 @@ class StateStore:
         self.restores: tuple[Restore, ...] = ()
         """The restores from a backup that no officer has dealt with yet, oldest first."""
         self.withdrawals = Withdrawals()
+        self.removals = Removals()
         self.audit_log = AuditLog()
         self.office = OfficeStore()
         """The encrypted records that the officers' desks share."""
@@ -171,6 +174,7 @@ class StateStore:
 
     def add_election(self, election: Election) -> None:
         """Add an election whose name is free."""
+        self.removals.forget(election.name)
         if holds(election, SealedBox):
             self._names_by_hash[election.box.e] = election.name
             self._names_by_id[election.box.terms.election_id] = election.name
@@ -184,7 +188,7 @@ class StateStore:
         self._queue_for_count(election)
 
     def remove_election(self, election: Election) -> None:
-        """Remove an election without a trace. A meeting's vote can then be opened again."""
+        """Remove an election, and free its name. A meeting's vote can then be opened again."""
         del self.elections[election.name]
         self.listing_version = object()
         self._unshared.discard(election.name)
@@ -433,6 +437,7 @@ class StateStore:
             electorates=tuple(electorate.freeze() for electorate in self.electorates),
             retired_electorates=tuple(self.electorates.retired),
             restores=self.restores,
+            removals=tuple(self.removals),
         )
 
     def is_closed(self, election: Election) -> bool:

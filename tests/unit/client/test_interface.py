@@ -73,6 +73,7 @@ ARGUMENTS: dict[str, tuple[tuple[object, ...], dict[str, object]]] = {
     "who_is_excluded": (("lunch",), {}),
     "who_has_voted": (("lunch",), {}),
     "get_results": (("lunch",), {}),
+    "get_rounds": (("lunch",), {}),
     "get_undecided": (("lunch",), {}),
     "wait_results": (("lunch",), {}),
     "unregister_voter": (("ada",), {}),

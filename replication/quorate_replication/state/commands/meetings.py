@@ -55,6 +55,7 @@ from quorate_record.meetings import (
 from quorate_replication.state import limits
 from quorate_replication.state.access import Access
 from quorate_replication.state.ballot_box.contest import ContestBox
+from quorate_replication.state.commands import removing
 from quorate_replication.state.election import Election, Eligible
 from quorate_replication.state.electorates import KINDS
 from quorate_replication.state.meetings.attendance import Event, Kind
@@ -143,7 +144,7 @@ def _has_room(state: StateStore, size: int) -> bool:
 # ---------------------------------------------------------------------- the meeting
 
 
-def put_meeting(state: StateStore, action: PutMeeting, act: pb.Act, _: pb.Batch) -> Outcome:
+def put_meeting(state: StateStore, action: PutMeeting, act: pb.Act, batch: pb.Batch) -> Outcome:
     """Create a meeting, change its terms, or delete it.
 
     The action has two hashes: of the terms that it `replaces`, which is empty for a new meeting,
@@ -157,7 +158,7 @@ def put_meeting(state: StateStore, action: PutMeeting, act: pb.Act, _: pb.Batch)
     if meeting is not None and action.replaces != meeting.terms.digest:
         return Outcome.DRAFT_CHANGED
     if meeting is not None and not action.terms:
-        return _delete_meeting(state, meeting)
+        return _delete_meeting(state, meeting, batch)
 
     try:
         terms = MeetingTerms.read(act.attachment)
@@ -184,6 +185,7 @@ def _add_meeting(state: StateStore, meeting: Meeting) -> Outcome:
         return Outcome.MEETING_IN_USE
     if len(others) >= limits.MAX_MEETINGS or not _has_room(state, meeting.size_bytes):
         return Outcome.MEETING_FULL
+    state.removals.forget(meeting.name)
     state.meetings.add(meeting)
     if meeting.electorate_id:
         state.electorates.bind(meeting.electorate_id, meeting.name, is_meeting=True)
@@ -214,9 +216,10 @@ def _may_replace_terms(meeting: Meeting, new: MeetingTerms) -> bool:
     return all(len(proxies) <= new.max_proxies for proxies in attendance.held.values())
 
 
-def _delete_meeting(state: StateStore, meeting: Meeting) -> Outcome:
+def _delete_meeting(state: StateStore, meeting: Meeting, batch: pb.Batch) -> Outcome:
     if any(vote.name in state.elections for vote in meeting.votes):
         return Outcome.MEETING_IN_USE
+    removing.record_meeting(state, meeting, batch)
     state.meetings.remove(meeting)
     state.drop_electorate(meeting.electorate_id)
     return Outcome.ACCEPTED

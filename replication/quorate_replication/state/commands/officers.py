@@ -241,8 +241,8 @@ def _set_creators(state: StateStore, action: SetCreators, act: pb.Act, _: pb.Bat
     return outcome
 
 
-def _annul(state: StateStore, action: Annul, act: pb.Act, _: pb.Batch) -> Outcome:
-    return withdraw(state, act.id, action.name, action.reason)
+def _annul(state: StateStore, action: Annul, act: pb.Act, batch: pb.Batch) -> Outcome:
+    return withdraw(state, act.id, action.name, action.reason, batch)
 
 
 def _extend(

@@ -15,6 +15,7 @@ from quorate_replication.state.ballot_box.simple import (
     check_ballot_paper,
     pack_ballot_paper,
 )
+from quorate_replication.state.commands import removing
 from quorate_replication.state.election import Election, was_late
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.roll.voters import VoterSummary
@@ -305,7 +306,9 @@ def is_in_time(state: StateStore, election: Election, request_id: bytes, batch: 
     return True
 
 
-def withdraw(state: StateStore, request_id: bytes, name: str, reason: str) -> Outcome:
+def withdraw(
+    state: StateStore, request_id: bytes, name: str, reason: str, batch: pb.Batch
+) -> Outcome:
     """Remove an election, or annul it if anybody has voted."""
     if not 0 < len(reason.encode()) <= limits.MAX_REASON_BYTES:
         return Outcome.REASON_INVALID
@@ -331,5 +334,6 @@ def withdraw(state: StateStore, request_id: bytes, name: str, reason: str) -> Ou
     if withdrawal.annulled:
         state.annul(election, reason)
     else:
+        removing.record_election(state, election, reason, batch)
         state.remove_election(election)
     return withdrawal.outcome

@@ -490,6 +490,11 @@ class Roll:
         shard = self._by_code.get(lookup[:1])  # must not insert: other threads read this
         return shard.get(lookup, "") if shard else ""
 
+    def code_lookups(self) -> Iterator[bytes]:
+        """Yield the lookup key of every code, in no fixed order."""
+        for shard in self._by_code.values():
+            yield from shard
+
     def may_have_key(self, public_key: bytes) -> bool:
         """Return whether any voter may have, or have had, this key. False is certain."""
         return self._keys is None or self._keys.may_have(public_key)

@@ -1,0 +1,59 @@
+"""Recognises the run-off of an election. No signed document links the two, so their ballots do.
+
+Rule 1. A run-off is for the same groups, and has exactly the questions that the result left open,
+        each with its text, its open seats and the candidates who go on.
+Rule 2. It is announced after the round before has ended, and within `MAX_GAP_US`.
+Rule 3. If every candidate goes on, the ballot is also that of a poll that is simply held again.
+        Such a run-off must have the suggested name, or a longer title that contains the first one.
+"""
+
+import json
+from collections.abc import Iterable
+from hashlib import sha256
+from typing import NamedTuple
+
+from quorate_counting.decision import runoff_candidates, runoff_question
+from quorate_counting.questions import Question
+from quorate_counting.result import Result
+
+MAX_GAP_US = 180 * 86_400 * 10**6
+"""Less than a year, so that next year's election is never taken for a run-off."""
+_SUGGESTED_ENDINGS = ("-runoff", " run-off")
+
+
+class RoundFacts(NamedTuple):
+    """What the rules compare of an election. `ballot` is from `ballot_digest`."""
+
+    name: str
+    title: str
+    ballot: bytes
+    announced_us: int
+    ends_us: int
+
+
+def ballot_digest(groups: Iterable[str], questions: Iterable[Question]) -> bytes:
+    """Return a hash of what rule 1 compares. The order of the candidates does not matter."""
+    asked = [[question.text, question.seats, sorted(question.choices)] for question in questions]
+    return sha256(json.dumps([sorted(groups), asked]).encode()).digest()
+
+
+def open_questions(counted: Iterable[tuple[Question, Result]]) -> list[Question]:
+    """Return the questions of the run-off that follows these results; often none."""
+    return [
+        runoff_question(question, result)
+        for question, result in counted
+        if runoff_candidates(question, result)
+    ]
+
+
+def is_runoff(candidate: RoundFacts, before: RoundFacts, expected_ballot: bytes) -> bool:
+    """Return whether an election is the run-off of `before`, whose result expects that ballot."""
+    if candidate.ballot != expected_ballot:
+        return False
+    if not 0 <= candidate.announced_us - before.ends_us <= MAX_GAP_US:
+        return False
+    if expected_ballot != before.ballot:
+        return True
+    suggested_names = tuple(before.name + ending for ending in _SUGGESTED_ENDINGS)
+    has_longer_title = before.title in candidate.title and before.title != candidate.title
+    return candidate.name.startswith(suggested_names) or has_longer_title

@@ -1,0 +1,63 @@
+"""Records the `Removal` of an election or a meeting. Call these just before removing it."""
+
+from hashlib import sha256
+
+from quorate_common.data_format import DataFormat
+from quorate_counting.rounds import ballot_digest
+from quorate_proto.internal import command_pb2 as pb
+from quorate_replication.state.access import Access
+from quorate_replication.state.election import Election
+from quorate_replication.state.meetings.meeting import Meeting, Stage
+from quorate_replication.state.removals import Removal, code_tags
+from quorate_replication.state.store import StateStore
+
+
+def record_election(state: StateStore, election: Election, reason: str, batch: pb.Batch) -> None:
+    """Record an annulment. A meeting's vote needs none, since it stays on the agenda."""
+    if batch.version < DataFormat.V9 or state.meetings.of_vote(election.name) is not None:
+        return
+    summary = state.summary_of(election)
+    terms = summary.terms()
+    removal = Removal(
+        name=election.name,
+        title=terms.title,
+        groups=tuple(terms.groups),
+        at_us=max(state.clock.now_us, batch.clock_us, 0),
+        identity=sha256(summary.definition).digest() if summary.definition else b"",
+        electorate_id=election.electorate_id,
+        read_token=_needed_token(election.access),
+        code_tags=_tags_of(state, election.electorate_id),
+        reason=reason,
+        ballot=ballot_digest(terms.groups, terms.questions),
+        announced_us=state.audit_log.time_of(election.request_id) if summary.definition else 0,
+    )
+    state.removals.add(removal)
+
+
+def record_meeting(state: StateStore, meeting: Meeting, batch: pb.Batch) -> None:
+    """Record a cancellation. A meeting that has ended did take place."""
+    if batch.version < DataFormat.V9 or meeting.stage is Stage.ENDED:
+        return
+    removal = Removal(
+        name=meeting.name,
+        title=meeting.terms.title,
+        groups=tuple(meeting.terms.groups),
+        at_us=max(state.clock.now_us, batch.clock_us, 0),
+        identity=meeting.terms.meeting_id,
+        electorate_id=meeting.electorate_id,
+        read_token=_needed_token(meeting.access),
+        code_tags=_tags_of(state, meeting.electorate_id),
+        is_meeting=True,
+    )
+    state.removals.add(removal)
+
+
+def _needed_token(access: Access) -> bytes:
+    return access.read_token if access.members_only else b""
+
+
+def _tags_of(state: StateStore, electorate_id: bytes) -> bytes:
+    electorate = state.electorates.get(electorate_id)
+    if electorate is None:
+        return b""
+    return code_tags(electorate_id, electorate.roll.code_lookups())
