@@ -2,12 +2,13 @@
 
 1. A line is a member if it has an address or a long number, as the lines below it do.
 2. It has headings if one of them is known, or if words stand above addresses or numbers.
-3. Otherwise the user must say, if the line reads like a person's name. Any other line is taken for
-   headings, with a note.
+3. Otherwise the user must say, if the line reads like a full name, or is written like the lines
+   below it. Any other line is taken for headings, with a note.
 4. The columns of a list without headings are called `column 1`, `column 2` and so on.
 """
 
 import re
+from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from enum import Enum, auto
 
@@ -65,6 +66,7 @@ def judge_first_line(rows: Sequence[Row], name_places: Sequence[int] = ()) -> Fi
     )
     if continues(_ENDS_IN_ADDRESS.fullmatch):
         return FirstLine.MEMBER
+    resembles_rows = _resembles_rows(first, below, name_places)
     name_places = name_places or guess_fields(rows).get("name", ())
     if _is_heading(first.text(name_places)):
         return FirstLine.HEADINGS
@@ -85,7 +87,9 @@ def judge_first_line(rows: Sequence[Row], name_places: Sequence[int] = ()) -> Fi
     lacks_address = len(name_places) > 1 and any(
         not cell and holds_for_most(contains_email, cells) for cell, cells in columns
     )
-    return FirstLine.MAYBE_MEMBER if has_full_name or lacks_address else FirstLine.MAYBE_HEADINGS
+    if has_full_name or lacks_address or resembles_rows:
+        return FirstLine.MAYBE_MEMBER
+    return FirstLine.MAYBE_HEADINGS
 
 
 def _is_heading(text: str) -> bool:
@@ -104,6 +108,38 @@ def _is_full_name(text: str) -> bool:
     if len(words) <= 1 or re.search("[0-9:?]", text):
         return False
     return all(word[0].isalpha() and not word[0].islower() for word in (words[0], words[-1]))
+
+
+def _resembles_rows(first: Row, below: Sequence[Row], name_places: Sequence[int]) -> bool:
+    """Return whether most cells of a row could stand further down in their columns."""
+    fitting_places = set[int]()
+    for place, cell in enumerate(first.cells):
+        cells = _filled_cells(below, place)
+        is_category = place not in name_places and _mostly_repeat(cells)
+        fits = cell in cells if is_category else _is_written_like(cell, cells)
+        if fits:
+            fitting_places.add(place)
+    if name_places and fitting_places.isdisjoint(name_places):
+        return False
+    return 2 * len(fitting_places) > len(first.filled)
+
+
+def _mostly_repeat(cells: Sequence[str]) -> bool:
+    counts = Counter(cells)
+    return holds_for_most(lambda cell: counts[cell] > 1, cells)
+
+
+def _is_written_like(text: str, cells: Sequence[str]) -> bool:
+    """Return whether a text has the form of most cells, as `Lee` has above `Kim` and `Roy`."""
+    if not text or text.endswith((":", "?")):
+        return False
+    return holds_for_most(lambda cell: _written_form(cell) == _written_form(text), cells)
+
+
+def _written_form(text: str) -> tuple[bool, ...]:
+    """Return what sets `Who` or `Your answer` apart from `Ann Lee`: words and capitals."""
+    words = text.split()
+    return len(words) > 1, text.isupper(), words[0].islower(), words[-1].islower()
 
 
 def _count_titles(rows: Sequence[Row]) -> int:

@@ -319,6 +319,7 @@ def test_short_list_of_names_and_addresses_gains_no_step_and_no_table(desk):
         "Uma Ash <uma@example.org>\nVic Bay <vic@example.org>",
         "Uma,Ash,uma@example.org\nVic,Bay,vic@example.org",
         "Uma Ash\nVic Bay",
+        "Uma;Ash\nVic;Bay",
     ],
 )
 def test_list_without_headings_keeps_its_first_member(desk, cluster, listed):
@@ -336,7 +337,7 @@ def test_officer_corrects_what_the_first_line_is(desk, cluster):
     assert cluster.voters.keys() == {"Uma Ash"}
     assert "There is nothing to change" in accept(desk, upload(desk, listed)).text
 
-    assert "No, it is a member" in upload(desk, "Al\nBo\n").text
+    assert "No, it is a member" in upload(desk, "Al\nBo Ng\n").text
     assert "New members 2" in words(accept(desk, desk.get("/roll/columns?headings=no")))
 
 

@@ -82,13 +82,35 @@ def test_line_that_reads_like_a_name_is_refused_until_the_user_says_what_it_is(t
     assert names(text, named=named, has_headings=True) == ["Vic Bay"]
 
 
+@pytest.mark.parametrize(
+    ("text", "heading", "everybody"),
+    [
+        ("Lee;Ann\nKim;Bo\nRoy;Eva", "Ann+Lee", ["Ann Lee", "Bo Kim", "Eva Roy"]),
+        ("LEE;Ann;full\nKIM;Bo;junior", "Ann+LEE", ["Ann LEE", "Bo KIM"]),
+        ("Lee;Ann;2\nKim;Bo Mi;1", "Ann+Lee", ["Ann Lee", "Bo Mi Kim"]),
+        ("Lee;Ann;Chair\nKim;Bo;-\nKim;Eva;-", "Ann+Lee", ["Ann Lee", "Bo Kim", "Eva Kim"]),
+        ("Uma,full\nVic,full\nWil,full", "Uma", ["Uma", "Vic", "Wil"]),
+        ("Uma\nVic", "Uma", ["Uma", "Vic"]),
+        ("uma ash\nvic bay", "uma ash", ["uma ash", "vic bay"]),
+        ("王伟\n李娜", "王伟", ["王伟", "李娜"]),
+        ("Ad,Soyad\nUma,Ash", "Ad+Soyad", ["Ad Soyad", "Uma Ash"]),
+    ],
+)
+def test_line_that_is_written_like_the_names_below_is_refused(text, heading, everybody):
+    named = {"name": heading}
+    with pytest.raises(LocalError, match="add --no-headings for a member, or --headings"):
+        read(text, named=named)
+    assert names(text, named=named, has_headings=False) == everybody
+    assert names(text, named=named, has_headings=True) == everybody[1:]
+
+
 def test_advice_for_bare_names_leads_to_all_of_them():
     with pytest.raises(LocalError, match="if that line is a member, add --no-headings"):
         read("Uma\nVic")
     with pytest.raises(LocalError) as error:
         read("Uma\nVic", has_headings=False)
     assert names("Uma\nVic", has_headings=False, named=advised_columns(error)) == ["Uma", "Vic"]
-    [note] = read("Uma\nVic", named={"name": "Uma"}).findings
+    [note] = read("Uma\nVic Bay", named={"name": "Uma"}).findings
     assert "if it is a member, add --no-headings" in note.text
 
 
@@ -105,7 +127,11 @@ def test_first_member_without_an_address_is_no_title():
         ("Name", "Name,01.01.2030\nUma Ash,02.01.2030\nVic Bay,03.01.2030"),
         ("Unit Owner", "Unit Owner\nUma Ash\nVic Bay"),
         ("Tam Adi", "Tam Adi,Eposta\nUma Ash,u@example.org\nVic Bay,v@example.org"),
-        ("Ad+Soyad", "Ad,Soyad\nUma,Ash\nVic,Bay"),
+        ("Ad+Soyad", "Ad,Soyad,Eposta\nUma,Ash,u@example.org\nVic,Bay,v@example.org"),
+        ("AD+SOYAD", "AD,SOYAD\nUma,Ash\nVic,Bay"),
+        ("Nombre+Apellidos", "Nombre,Apellidos\nUma,Ash\nVic,Bay"),
+        ("Who", "Who\nUma Ash\nVic Bay"),
+        ("Your answer", "Your answer\nUma Ash\nVic Bay"),
         ("Who", "Who,Mail (such as a@example.org)\nUma Ash,u@example.org\nVic Bay,v@example.org"),
     ],
 )
