@@ -599,12 +599,20 @@ class SealedTerms:
 
 
 @dataclass(frozen=True, slots=True)
+class LoginId:
+    """A voter who is named by exactly this login id. A plain text may also fit a namesake."""
+
+    login: str
+
+
+@dataclass(frozen=True, slots=True)
 class WrittenElection:
     """An election's name and definition, and its `sealed` settings if it is sealed.
 
     `attachments` has the photos and long statements to upload with it, by hash.
     `ignores_weights` says that its file has `weighted = false`, which a definition cannot tell from
-    the default. `warnings` are about the way its file is written.
+    the default. `warnings` are about the way its file is written. `voters` are the members who
+    may vote, if the definition has `named_voters`.
     """
 
     name: str
@@ -615,6 +623,7 @@ class WrittenElection:
     )
     ignores_weights: bool = field(default=False, compare=False, repr=False)
     warnings: Sequence[Message] = field(default=(), compare=False, repr=False)
+    voters: Sequence[str | LoginId] = field(default=(), repr=False)
 
 
 def count_ballot_changes(election: Election) -> int:

@@ -26,6 +26,8 @@ RULES_VERSION = 2
 """Adds descriptions, decision rules such as quorums and majorities, and further methods."""
 ELECTORATES_VERSION = 3
 """Adds electorates, weight units, votes in meetings and double majorities. Needs data format 6."""
+NAMED_VOTERS_VERSION = WRITE_INS_VERSION
+"""Also adds named voters, and closing when all have voted. Needs data format 9."""
 LATEST_VERSION = WRITE_INS_VERSION
 # The values of `Definition.codes`.
 ELECTION_CODES = "election"
@@ -45,7 +47,9 @@ MAX_PAPER_S = 90 * _DAY_S
 _FLAGS = (
     "by_hands",
     "close_by_hand",
+    "close_when_all_voted",
     "export",
+    "named_voters",
     "officers_see_voters",
     "publish_by_hand",
     "revote",
@@ -100,6 +104,7 @@ class Definition:
 
     Attributes:
         groups: the groups of the roll (the cluster's member list) whose members may vote, sorted.
+            Empty with `named_voters`.
         opens_us: 0 opens the election as soon as it is announced.
         turnout: who sees the turnout during voting, "everyone" or "officers".
         close_by_hand: officers may end the election early.
@@ -120,8 +125,12 @@ class Definition:
         paper_s: paper ballots are allowed, until this many seconds after the end. Such an election
             has an electorate.
         weight_unit: how weights are shown; see `WeightUnit`.
-        roll_call: in a meeting, the record keeps who gave which answer.
+        roll_call: the nodes keep who gave which answer. Outside a meeting, it needs `codes`.
         by_hands: in a meeting, the vote was a show of hands, and has totals instead of ballots.
+        named_voters: the electorate is made of members whom an officer has named, and no group
+            may vote. The names are not part of the definition. It needs `codes`.
+        close_when_all_voted: the ballot of the electorate's last voter closes the election. It
+            needs `codes`, and excludes paper ballots.
     """
 
     title: str
@@ -144,6 +153,8 @@ class Definition:
     weight_unit: str = ""
     roll_call: bool = False
     by_hands: bool = False
+    named_voters: bool = False
+    close_when_all_voted: bool = False
 
     @property
     def version(self) -> int:
@@ -151,7 +162,17 @@ class Definition:
         oldest = RULES_VERSION if self.description else VERSION
         if self.has_electorate(sealed=True) or self.weight_unit or self.roll_call or self.by_hands:
             oldest = ELECTORATES_VERSION
+        if self.named_voters or self.close_when_all_voted:
+            oldest = NAMED_VOTERS_VERSION
         return max([oldest, *(question.version for question in self.questions)])
+
+    @property
+    def has_format_9_settings(self) -> bool:
+        """Whether a draft with these settings needs data format 9, whatever its questions.
+
+        Before that format, only a meeting's vote could be a roll call.
+        """
+        return self.named_voters or self.close_when_all_voted or self.roll_call
 
     def has_electorate(self, *, sealed: bool) -> bool:
         """Return whether the election has its own list of voters.
@@ -181,9 +202,12 @@ class Definition:
     def states_weighting(self) -> bool:
         """Whether it is clear that the voters' weights were not just overlooked.
 
-        That is so if the election uses weights, or every question says `weighted = false`.
+        That is so if the election uses weights, or every question says `weighted = false`. Named
+        voters are a committee, which counts by heads unless the definition says otherwise.
         """
-        return self.uses_weights or all(question.weighted is False for question in self.questions)
+        if self.uses_weights or self.named_voters:
+            return True
+        return all(question.weighted is False for question in self.questions)
 
     def is_weighted(self, question: Question) -> bool:
         """Return whether answers to this question count with their voters' weights."""
@@ -246,14 +270,14 @@ class Definition:
             raise DefinitionError("opens", "must be before the end", code="opens-after-end")
 
         turnout = _read_either(fields, "turnout", "everyone", "officers") or "everyone"
-        return cls(
+        definition = cls(
             title=_read_text(fields.get("title"), "title", MAX_TITLE_BYTES),
             questions=_read_questions(
                 fields.get("questions"),
                 _read_quorum(fields),
                 weighted=fields.get("weighted") is True,
             ),
-            groups=_read_groups(fields.get("groups")),
+            groups=_read_groups_unless_named(fields),
             ends_us=ends_us,
             opens_us=opens_us,
             turnout=turnout,
@@ -264,6 +288,21 @@ class Definition:
             weight_unit=_read_weight_unit(fields),
             description=_read_description(fields),
             **{name: _read_flag(fields, name) for name in _FLAGS},
+        )
+        _check_electorate_settings(definition)
+        return definition
+
+
+def _check_electorate_settings(definition: Definition) -> None:
+    """Refuse the settings that lack an electorate, or contradict paper ballots."""
+    for name in ("named_voters", "close_when_all_voted"):
+        if getattr(definition, name) and not definition.codes:
+            raise DefinitionError(name, 'needs an electorate: set `codes` to "election"')
+    if definition.close_when_all_voted and definition.paper_s:
+        raise DefinitionError(
+            "close_when_all_voted",
+            "an election with paper ballots cannot close when all have voted; choose one of them",
+            code="all-voted-paper",
         )
 
 
@@ -351,6 +390,14 @@ def _read_questions(
         member, _, reason = str(error).partition(": ")
         raise DefinitionError(member, reason, error.code, **error.params) from None
     return tuple(questions)
+
+
+def _read_groups_unless_named(fields: Mapping[str, object]) -> tuple[str, ...]:
+    if not _read_flag(fields, "named_voters"):
+        return _read_groups(fields.get("groups"))
+    if fields.get("groups") != []:
+        raise DefinitionError("groups", "must be empty, since the voters are named")
+    return ()
 
 
 def _read_groups(value: object) -> tuple[str, ...]:

@@ -41,6 +41,8 @@ def find_pitfalls(definition: Definition, weights: Mapping[int, int]) -> Iterato
     total_weight = sum(weight * voters for weight, voters in weights.items())
     entitled = Headcount(voters=sum(weights.values()), weight=total_weight)
     questions = definition.questions
+    # The nodes do not know the named voters of a draft.
+    knows_voters = bool(weights) or not definition.named_voters
     for number, question in enumerate(questions, 1):
         if question.counting_method.is_motion:
             yield from _check_weak_majority(number, question)
@@ -52,9 +54,11 @@ def find_pitfalls(definition: Definition, weights: Mapping[int, int]) -> Iterato
             yield from _check_seats_in_text(number, question, f"{question.text}. {title}")
             yield from _check_votes_usable(number, question)
         votes = entitled.weight if definition.is_weighted(question) else entitled.voters
-        yield from _check_majority_reachable(number, question, votes)
+        if knows_voters:
+            yield from _check_majority_reachable(number, question, votes)
 
-    yield from _check_quorums_reachable(definition, entitled)
+    if knows_voters:
+        yield from _check_quorums_reachable(definition, entitled)
     if len(weights) > 1 and not definition.states_weighting:
         yield Pitfall(
             "voters have different weights on the roll, and this election ignores them; write "

@@ -104,6 +104,7 @@ def read_publication(
         closed_us=election.end_time.ToMicroseconds(),
         corrections=_read_corrections(election),
         heading=election.title if election.meeting else "",
+        all_voted=election.all_voted,
     )
 
 

@@ -216,6 +216,8 @@ class AdminApi(StatusApi):
             "replaces": to_base64(replaces),
         }
         await self._check_format_for(definition.questions)
+        if definition.has_format_9_settings:
+            await self._check_format(DataFormat.V9)
         if definition.has_electorate(sealed=True):  # a node before format 6 would call it invalid
             await self._check_format(DataFormat.V6)
         async with self._needing_format_5(needs=definition.version > 1):

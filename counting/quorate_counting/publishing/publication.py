@@ -96,6 +96,7 @@ class Publication:
         tellers: the people who counted the paper ballots, if known. Only the certificate names
             them.
         recounts: the id and the signed result of each question whose write-ins are reviewed.
+        all_voted: it closed at `closed_us` because all had voted.
     """
 
     name: str
@@ -114,6 +115,7 @@ class Publication:
     paper: PaperCount | None = None
     tellers: tuple[str, ...] = ()
     recounts: tuple[tuple[str, bytes], ...] = ()
+    all_voted: bool = False
 
     @classmethod
     def read(  # noqa: PLR0913 - the optional facts are keywords

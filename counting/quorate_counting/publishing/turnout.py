@@ -52,7 +52,7 @@ def _describe_participation(publication: Publication, gettext: Translate) -> Ite
 def describe_counting(
     publication: Publication, gettext: Translate = untranslated, *, with_missing: bool = True
 ) -> list[str]:
-    """Return the sentences on a show of hands, a roll call and paper ballots; often none.
+    """Return the sentences on a show of hands, a roll call, paper and the close; often none.
 
     A voter is "marked" when it is recorded that they vote on paper. Turn `with_missing` off beside
     a verdict that already states the marks without a paper.
@@ -68,7 +68,12 @@ def describe_counting(
             paper = replace(paper, marks=paper.ballots, uncounted=0)
         sentences += describe_paper(paper, gettext)
     if publication.definition.roll_call:
-        sentences.append(gettext("This was a roll call: the minutes say who voted how."))
+        if is_meeting_vote or not publication.definition.codes:
+            sentences.append(gettext("This was a roll call: the minutes say who voted how."))
+        else:
+            sentences.append(gettext("This was a roll call: each name stands beside its vote."))
+    if publication.all_voted:
+        sentences.append(gettext("Voting closed when everybody had voted."))
     return sentences
 
 

@@ -512,9 +512,11 @@ def _read_draft_definition(act: pb.Act) -> tuple[str, Definition] | None:
         return None
 
     definition = _read_attachment(act.attachment, "definition", action.definition, parse_definition)
-    if definition.roll_call or definition.by_hands:
-        field = "roll_call" if definition.roll_call else "by_hands"
-        raise invalid_field(field, "only a meeting's vote can have this")
+    if definition.by_hands:
+        raise invalid_field("by_hands", "only a meeting's vote can have this")
+    if definition.roll_call and not definition.codes:
+        reason = "only a meeting's vote can have this, or an election with `codes`"
+        raise invalid_field("roll_call", reason)
     for index, question in enumerate(definition.questions):
         if needs_meeting(question):
             raise invalid_field(

@@ -400,10 +400,11 @@ class _RollCall(NamedTuple):
 
 
 def find_roll_call(state: Elections, name: str) -> _RollCall:
-    """Return a vote's roll call, which is empty until the close. Raises Refusal."""
-    if state.meetings.of_vote(name) is None:
-        raise Refusal(grpc.StatusCode.NOT_FOUND, "no meeting has a vote of that name")
+    """Return a vote's or an election's roll call, empty until the close. Raises Refusal."""
     election = state.elections.get(name)
+    is_roll_call = holds(election, ContestBox) and election.box.terms.roll_call
+    if not is_roll_call and state.meetings.of_vote(name) is None:
+        raise Refusal(grpc.StatusCode.NOT_FOUND, "no meeting has a vote of that name")
     if not holds(election, ContestBox) or not election.box.closed:
         return _RollCall((), SortedView[bytes](), frozenset())
     on_paper = frozenset(mark.member for mark in election.marks.values())

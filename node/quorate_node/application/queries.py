@@ -71,6 +71,7 @@ from quorate_replication.state.ballot_box import BoxSummary
 from quorate_replication.state.ballot_box.contest import ContestBox, CountFacts
 from quorate_replication.state.ballot_box.sealed import SealedBox
 from quorate_replication.state.collections import Page, SortedView, paginate
+from quorate_replication.state.commands.all_voted import have_all_voted
 from quorate_replication.state.commands.corrections import Summary, corrections_of
 from quorate_replication.state.commands.decisions import withdrawn_from
 from quorate_replication.state.commands.deletion import check_deletion, expire_us, finish_us
@@ -210,6 +211,8 @@ class ElectionView:
 
     None if no ballot is missing, in lists, and until the election is over.
     """
+    all_voted: bool = False
+    """Whether it has closed because all had voted."""
 
     @property
     def is_over(self) -> bool:
@@ -326,6 +329,7 @@ def view_of(state: Elections, election: Election) -> ElectionView:
         has_uncounted_paper=election.has_uncounted_paper,
         restore=election.restore,
         deadline_us=min(election.deadline_us, limits.LATEST_US),
+        all_voted=have_all_voted(state, election),
     )
 
 

@@ -76,6 +76,11 @@ def election_message(view: ElectionView, *, officer: bool = False) -> pb.Electio
         election.sealed = view.box.e
     if view.box.definition:
         election.definition_hash = sha256(view.box.definition).digest()
+        terms = view.terms
+        election.named_voters = terms.named_voters
+        election.roll_call = terms.roll_call
+        election.close_when_all_voted = terms.close_when_all_voted
+        election.all_voted = view.all_voted
 
     if view.opens_us:
         election.open_time.CopyFrom(timestamp(view.opens_us))

@@ -6,30 +6,36 @@ from collections.abc import Sequence
 from datetime import UTC, datetime, timedelta
 from typing import cast
 
-from quorate_client import SealedTerms
+from quorate_client import LoginId, SealedTerms
 from quorate_client.validation import format_duration
 from quorate_counting.answer_words import answers_field, misplaced, named_answers, unsure
-from quorate_counting.definition import Definition
+from quorate_counting.definition import PUBLIC, Definition
 from quorate_counting.questions import MOTION_CHOICES, YES_NO_GRADES, Question
 from quorate_counting.rules import Quorum
 from quorate_office.election_toml.errors import Table
 from quorate_office.election_toml.keys import ACCESS_FIELDS, ANSWER_FIELDS, TERMS
 from quorate_office.election_toml.sealed_terms import sealed_table
+from quorate_office.election_toml.voters import written_voter
 
 
 def format_election_file(
-    name: str, definition: Definition, sealed: SealedTerms | None = None
+    name: str,
+    definition: Definition,
+    sealed: SealedTerms | None = None,
+    voters: Sequence[str | LoginId] = (),
 ) -> str:
     """Return a file from which `read_election_file` reads this election."""
-    lines = [
-        f"name = {_format_text(name)}",
-        f"title = {_format_text(definition.title)}",
-        f"groups = {_as_json(definition.groups)}",
-    ]
+    lines = [f"name = {_format_text(name)}", f"title = {_format_text(definition.title)}"]
+    if definition.named_voters:
+        lines += ["voters = [", *(f"    {format_voter(voter)}," for voter in voters), "]"]
+    else:
+        lines.append(f"groups = {_as_json(definition.groups)}")
     if definition.opens_us:
         lines.append(f"opens = {_format_time(definition.opens_us)}")
     lines.append(f"ends = {_format_time(definition.ends_us)}")
     settings = definition.as_json()
+    if definition.named_voters or definition.roll_call:  # their default is another audience
+        settings.setdefault("audience", PUBLIC)
     if definition.paper_s:
         settings["paper"] = format_duration(timedelta(seconds=definition.paper_s))
     lines += format_pairs({key: settings[key] for key in TERMS + ACCESS_FIELDS if key in settings})
@@ -42,6 +48,11 @@ def format_election_file(
     for question in definition.questions:
         lines += _format_question(question, has_common_quorum=bool(quorum))
     return "\n".join(lines) + "\n"
+
+
+def format_voter(voter: str | LoginId) -> str:
+    """Return an item of the list `voters`."""
+    return _format_value(written_voter(voter))
 
 
 def _format_question(question: Question, *, has_common_quorum: bool) -> list[str]:

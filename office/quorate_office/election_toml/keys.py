@@ -13,8 +13,10 @@ from quorate_office.election_toml.errors import ElectionFileError, FieldPath, Ta
 SEALED_FIELDS = ("sealed", *(field.name for field in fields(SealedTerms)))
 TERMS = (
     "close_by_hand",
+    "close_when_all_voted",
     "publish_by_hand",
     "revote",
+    "roll_call",
     "weighted",
     "weight_unit",
     "turnout",
@@ -23,7 +25,7 @@ TERMS = (
 """The settings of the whole election for how it is voted, counted and published."""
 ACCESS_FIELDS = ("codes", "audience", "latecomers", "officers_see_voters", "paper")
 """The settings for who may vote and read, and by which means."""
-_BASIC_FIELDS = ("name", "title", "description", "groups", "opens", "ends", "quorum")
+_BASIC_FIELDS = ("name", "title", "description", "groups", "voters", "opens", "ends", "quorum")
 ELECTION_FIELDS = (*_BASIC_FIELDS, *TERMS, *ACCESS_FIELDS, *SEALED_FIELDS, "questions")
 ANSWER_FIELDS = ("yes", "no", "abstain")
 QUESTION_FIELDS = (*(field.name for field in fields(Question)), *ANSWER_FIELDS)
@@ -40,6 +42,7 @@ _SYNONYMS = {
     "audience": ("members_only", "private", "public", "visibility"),
     "casting_vote": ("chair", "chair_decides", "tie_break"),
     "choices": ("answers", "candidates", "options"),
+    "close_when_all_voted": ("all_voted", "auto_close", "close_early"),
     "ends": ("close", "closes", "closing", "deadline", "end_date", "until"),
     "groups": ("electorate", "voters"),
     "latecomers": ("additions", "admit", "late"),
@@ -53,11 +56,13 @@ _SYNONYMS = {
     "opens": ("begin", "begins", "from", "start", "start_date", "starts"),
     "paper": ("mail", "paper_ballots", "post", "postal"),
     "photo": ("image", "picture"),
+    "roll_call": ("named", "recorded", "recorded_vote"),
     "sealed": ("anonymous", "encrypted", "secret"),
     "seats": ("elect", "places", "positions", "vacancies", "winners"),
     "shuffle": ("random", "random_order", "randomise", "randomize"),
     "statement": ("bio", "description", "text"),
     "text": ("name", "prompt", "question", "title"),
+    "voters": ("committee", "members", "names"),
     "votes": ("max_votes", "total_votes", "votes_per_voter"),
     "write_ins": ("allow_write_ins", "other", "write_in_candidates"),
     "yes": ("for",),
@@ -104,8 +109,10 @@ def check_keys(table: Table, place: FieldPath, known: Sequence[str]) -> None:
 
 def _unknown_key_hint(key: str, known: Sequence[str]) -> str:
     synonyms = [name for name in known if key in _SYNONYMS.get(name, ())]
-    if key == "roll_call":
-        return "is only for a question in a meeting's file"
+    if key == "roll_call" and known == QUESTION_FIELDS:
+        return "belongs to the election: above the first [[questions]]"
+    if key == "close_when_all_voted" and known != QUESTION_FIELDS:
+        return "is only for an election: in a meeting, the chair closes each vote"
     if not synonyms and key in QUESTION_FIELDS:
         return "belongs to the question: on a line of its own, directly below its [[questions]]"
     if known == QUESTION_FIELDS and key in DETAILS_FIELDS:

@@ -43,6 +43,7 @@ from quorate_office.election_toml.named_answers import (
 )
 from quorate_office.election_toml.sealed_terms import read_sealed_terms
 from quorate_office.election_toml.syntax import describe_syntax_error
+from quorate_office.election_toml.voters import implied_fields, read_voters
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, find_confusable_pair, legibility_error
 
 T = TypeVar("T")
@@ -128,7 +129,10 @@ def _parse_election(table: Table, folder: Path | None) -> WrittenElection:
     check_rule_keys(table, ())
     name = _read_name(table)
     sealed = read_sealed_terms(table)
-    fields = {key: value for key, value in table.items() if key not in ("name", *SEALED_FIELDS)}
+    fields = implied_fields(table, is_sealed=sealed is not None)
+    voters = read_voters(table)
+    outside_definition = ("name", "voters", *SEALED_FIELDS)
+    fields |= {key: value for key, value in table.items() if key not in outside_definition}
     if sealed is not None:
         name = normalize("NFC", name)  # readers of the record require it
         fields["title"] = name
@@ -156,7 +160,9 @@ def _parse_election(table: Table, folder: Path | None) -> WrittenElection:
         _check_added_choice(question, ("questions", index))
     ignores_weights = table.get("weighted") is False
     warnings = _answer_warnings(definition.questions, cast("list[Table]", questions))
-    return WrittenElection(name, definition, sealed, files.contents, ignores_weights, warnings)
+    return WrittenElection(
+        name, definition, sealed, files.contents, ignores_weights, warnings, voters
+    )
 
 
 def _answer_warnings(questions: Sequence[Question], tables: Sequence[Table]) -> tuple[Message, ...]:

@@ -62,7 +62,7 @@ _NUMBERS = (
     "max_per_candidate",
     "max_yes",
 )
-_LISTS = ("groups", "choices", "grades", "trustees")
+_LISTS = ("groups", "voters", "choices", "grades", "trustees")
 
 
 def describe_syntax_error(message: str, text: str) -> str:

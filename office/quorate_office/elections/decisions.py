@@ -1,6 +1,7 @@
 """The officers' steps that follow from decision rules: withdrawal, casting vote and run-off."""
 
 from collections.abc import Sequence
+from dataclasses import replace
 from datetime import datetime
 from pathlib import Path
 from typing import NamedTuple
@@ -20,6 +21,7 @@ from quorate_office.election_toml import (
 )
 from quorate_office.elections import runoff
 from quorate_office.elections.drafting import require_free_name, require_future_end
+from quorate_office.elections.named_voters import require_election_voters
 from quorate_office.elections.refusals import Refused
 from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.publishing import find_publication
@@ -141,6 +143,8 @@ def plan_runoff(  # noqa: PLR0913 - what an officer may choose
     planned = runoff.plan_runoff(
         publication, name=name, ends=ends, title=title, sealed=sealed, language=language
     )
+    if planned.definition.named_voters:
+        planned = replace(planned, voters=require_election_voters(client, first))
     require_future_end(client, planned.definition)
     try:
         parse_election_table(parse_toml(_as_file(planned)))  # checks the name and the title
@@ -160,4 +164,4 @@ def write_runoff(client: Client, planned: WrittenElection, file: Path) -> None:
 
 
 def _as_file(planned: WrittenElection) -> str:
-    return format_election_file(planned.name, planned.definition, planned.sealed)
+    return format_election_file(planned.name, planned.definition, planned.sealed, planned.voters)

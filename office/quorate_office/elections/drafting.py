@@ -5,6 +5,7 @@ draft by the hash of its definition, so it never acts on a version that the offi
 A sealed election's draft is a file in the officer's folder; `sealed/announcing.py` announces it.
 """
 
+from collections.abc import Collection
 from pathlib import Path
 from secrets import token_bytes
 from typing import NamedTuple
@@ -25,11 +26,12 @@ from quorate_counting.definition import LASTING_CODES, Definition
 from quorate_counting.questions import attachments_of
 from quorate_office.code_count import begin_count
 from quorate_office.election_toml import Table, read_attachment, write_attachments
+from quorate_office.elections import named_voters
 from quorate_office.elections.refusals import EndPassedError, Refused
 from quorate_office.paper_tellers import register_paper
 from quorate_office.roll import intents
 from quorate_office.roll.credentials import CodeList, codes_in
-from quorate_office.roll.directory import Directory
+from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.electorates import writing
 from quorate_office.roll.electorates.secret import make_secret, note_announced, stored_ids
 from quorate_office.roll.electorates.upkeep import drop_unannounced
@@ -102,13 +104,34 @@ class SavedDraft(NamedTuple):
 
 
 def save_draft(
-    client: Client, folder: Path, written: WrittenElection, *, replaces: bytes | None = None
+    client: Client,
+    folder: Path,
+    written: WrittenElection,
+    *,
+    replaces: bytes | None = None,
+    codes: CodeList | None = None,
 ) -> SavedDraft:
     """Save the draft of a plain election, with its photos and statements. Raises LocalError.
 
     `replaces` is the hash of the draft that the officer has seen. Any other one stays, and the
-    outcome is DRAFT_CHANGED. None replaces whichever there is.
+    outcome is DRAFT_CHANGED. None replaces whichever there is. Named voters are kept in the store
+    of `codes`, by default that of the folder.
     """
+    if not written.definition.named_voters:
+        return _save_definition(client, folder, written, replaces)
+    if codes is None:
+        codes = codes_in(folder)
+    members = named_voters.resolve(client, codes, written.voters)
+    saved = _save_definition(client, folder, written, replaces)
+    if saved.act.outcome != ActionOutcome.DONE:
+        return saved
+    has_other_voters = named_voters.keep(codes, written.name, members)
+    return saved._replace(is_new=saved.is_new or has_other_voters)
+
+
+def _save_definition(
+    client: Client, folder: Path, written: WrittenElection, replaces: bytes | None
+) -> SavedDraft:
     validation.answer_order(written.definition.questions)  # also if this draft is there already
     require_future_end(client, written.definition)
     if written.ignores_weights:
@@ -154,10 +177,12 @@ def announce(  # noqa: PLR0913 - a draft, and what its electorate needs
     act_id: bytes | None = None,
     codes: CodeList | None = None,
     progress: writing.Progress | None = None,
+    seen_voters: Collection[str] | None = None,
 ) -> ActionResult:
     """Announce the draft whose hash the officer has seen, unless somebody has just done that.
 
-    A draft with an electorate needs `codes`, whose store gets the secret. Raises LocalError.
+    A draft with an electorate needs `codes`, whose store gets the secret. The hash does not cover
+    named voters, so `seen_voters` has the login ids that the officer has seen. Raises LocalError.
     """
     if share_settings(codes).is_changing:
         draft = draft_or_empty(client, name)
@@ -167,12 +192,13 @@ def announce(  # noqa: PLR0913 - a draft, and what its electorate needs
         with intents.changing(client, codes):
             drop_unannounced(client, codes)
             draft = draft_or_empty(client, name)  # it may have changed while we waited for the lock
-            if draft.definition_hash == seen:
+            if draft.definition_hash == seen and _has_voters(client, codes, draft, seen_voters):
                 result = _announce_with_electorate(client, codes, draft, act_id, progress)
             elif draft.name:
                 result = ActionResult(ActionOutcome.DRAFT_CHANGED)
             else:
                 result = ActionResult(ActionOutcome.DRAFT_NOT_FOUND)
+            named_voters.forget_spent(client, codes)
     else:
         result = client.announce_election(name, seen, act_id=act_id)
 
@@ -180,6 +206,16 @@ def announce(  # noqa: PLR0913 - a draft, and what its electorate needs
     if is_draft_gone and election_or_empty(client, name).definition_hash == seen:
         return _DONE
     return result
+
+
+def _has_voters(
+    client: Client, codes: CodeList, draft: Draft, logins: Collection[str] | None
+) -> bool:
+    """Return false if a draft's named voters are not the ones with these login ids."""
+    if logins is None or not definition_of(draft).named_voters:
+        return True
+    members = named_voters.draft_voters(client, codes, draft.name)
+    return {member.login_id for member in members} == set(logins)
 
 
 def _has_electorate(client: Client, name: str, seen: bytes) -> bool:
@@ -202,12 +238,18 @@ def _announce_with_electorate(
     electorate_id = token_bytes(ID_BYTES)
     validation.answer_order(definition.questions)  # before the electorate is written
     require_future_end(client, definition)
-    make_secret(codes, electorate_id, draft=draft.name)
-    groups = definition.groups
     kind = definition.codes or LASTING_CODES
+    rules = writing.Rules(groups=definition.groups, kind=kind, is_named=definition.named_voters)
+    if definition.named_voters:
+        members = named_voters.require_draft_voters(client, codes, draft.name)
+        logins = {member.login_id for member in members}
+        candidates = writing.candidates_among(client, codes, logins)
+    else:
+        candidates = rules.candidates(client, codes)
+    make_secret(codes, electorate_id, draft=draft.name)
     try:
         begin_count(client, codes, electorate_id, kind)
-        head = writing.create(client, codes, electorate_id, groups, kind, progress=progress)
+        head = writing.write(client, codes, electorate_id, rules, candidates, progress)
     except LocalError:
         drop_unannounced(client, codes)
         raise
@@ -236,6 +278,8 @@ def discard(
     if codes is not None and name in stored_ids(codes).values():
         with codes.locked():
             drop_unannounced(client, codes)
+    if codes is not None:
+        named_voters.forget_spent(client, codes)
     return result
 
 
@@ -271,13 +315,16 @@ def create(
     """Draft and announce a plain election without attachments, or finish doing so.
 
     The outcome is DRAFT_CHANGED if a different draft has the name. The result has the draft's
-    warnings. Raises Refused.
+    warnings. An election with an electorate needs `codes`. Raises Refused and LocalError.
     """
     so_far = progress(client, written)
     if so_far.is_announced:
         return _DONE
     if so_far.is_blocked:
         return ActionResult(ActionOutcome.DRAFT_CHANGED)
+    members = list[Member]()
+    if written.definition.named_voters:
+        members = named_voters.resolve(client, codes, written.voters)
     drafted = _DONE
     if not so_far.is_drafted:
         drafted = client.put_draft(written.name, written.definition, replaces=b"")
@@ -286,5 +333,7 @@ def create(
     if drafted.outcome != ActionOutcome.DONE and not lost_race:
         return drafted
     wanted_hash = hash_of(written.definition)
+    if members and codes is not None and not progress(client, written).is_blocked:
+        named_voters.keep(codes, written.name, members)
     announced = announce(client, written.name, wanted_hash, codes=codes, progress=report)
     return ActionResult(announced.outcome, warnings=drafted.warnings)

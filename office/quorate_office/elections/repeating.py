@@ -26,6 +26,7 @@ from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
 from quorate_office.election_toml import format_election_file
 from quorate_office.elections import drafting, manage
+from quorate_office.elections.named_voters import require_election_voters
 from quorate_office.elections.runoff import sealed_terms
 from quorate_office.i18n import LANGUAGES
 from quorate_office.letters.wording import Wording
@@ -88,7 +89,7 @@ def _is_drafted(client: Client, folder: Path, repeat: Repeat) -> bool:
 def hold_again(client: Client, folder: Path, name: str) -> Repeat:
     """Draft an election's repeat, with an invitation that gives the reason, unless there is one.
 
-    It has the same ballot, rules and groups, without the candidates who had withdrawn. Raises
+    It has the same ballot, rules and voters, without the candidates who had withdrawn. Raises
     NotFound and LocalError.
     """
     details = client.get_election_details(name)
@@ -103,6 +104,7 @@ def hold_again(client: Client, folder: Path, name: str) -> Repeat:
     if existing := find_repeat(client, folder, first):
         return existing
 
+    voters = require_election_voters(client, name) if first.named_voters else ()
     wording = Wording(Organisation.load(folder).language)
     repeat = _next_repeat(client, folder, first, wording)
     first_title = details.definition.title
@@ -113,7 +115,7 @@ def hold_again(client: Client, folder: Path, name: str) -> Repeat:
     with MailQueue.open(folder) as queue:
         queue.set_words(repeat.name, Kind.INVITATION, subject[:MAX_SUBJECT_CHARS], text)
     terms = None if sealed is None else sealed_terms(sealed.definition)
-    _save(client, folder, WrittenElection(repeat.name, definition, terms))
+    _save(client, folder, WrittenElection(repeat.name, definition, terms, voters=voters))
     return repeat
 
 

@@ -1,6 +1,6 @@
 """Builds the run-off of an election in which candidates missed the majority, or are tied.
 
-The run-off is an election of its own, with the same groups, rules and description. It has one
+The run-off is an election of its own, with the same voters, rules and description. It has one
 question for each that needs a run-off: see `runoff_question`. A sealed election's run-off
 is sealed too, with the same trustees, who make new keys for it.
 

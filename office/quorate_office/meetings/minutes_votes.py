@@ -1,30 +1,17 @@
 """The sentences of the minutes on one vote: how it was taken, and a roll call's answers."""
 
 from collections import defaultdict
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from typing import NamedTuple, cast
+from collections.abc import Callable, Iterator, Sequence
 
 from quorate_client import MeetingVote, VoteState
-from quorate_counting.answers import Answer
 from quorate_counting.display import isolated
 from quorate_counting.publishing.sentences import Translate, display_names, join_names
 from quorate_counting.publishing.turnout import describe_paper
-from quorate_counting.questions import YES_NO_GRADES, Question
-from quorate_counting.write_ins import reviewed_votes
-from quorate_counting.written_names import split_answer, written_votes
+from quorate_office.answer_lines import AnswerLine, answer_line
 from quorate_office.meetings.minutes import NamedBallot, VoteRecord
 
 _AFTERWARDS_US = 5 * 60 * 1_000_000
 """A show of hands that is entered sooner than this was entered on the spot."""
-
-
-class _AnswerLine(NamedTuple):
-    """An answer in a roll call. The order of the fields is that of the lines in the minutes."""
-
-    rank: int
-    """Real answers come first, then blank, spoilt and missing ones."""
-    first_choice: tuple[object, ...]
-    label: str
 
 
 def describe_taking(
@@ -133,54 +120,12 @@ def roll_call_lines(
     """Return each answer that was given to the question at this index, with who gave it."""
     question = record.vote.draft.questions[index]
     name_by_spelling = record.accepted.get(question.id)
-    voters = defaultdict[_AnswerLine, list[str]](list)
+    voters = defaultdict[AnswerLine, list[str]](list)
     for ballot in record.roll_call:
         answer = None if ballot.answers is None else ballot.answers[index]
-        if answer is None:
-            line = _AnswerLine(3, (), gettext("Did not vote"))
-        elif isinstance(answer, int):
-            line = _AnswerLine(2, (), gettext("Spoilt"))
-        elif not answer:
-            line = _AnswerLine(1, (), gettext("Blank"))
-        elif split_answer(answer)[1]:
-            words = describe_reviewed_answer(question, answer, name_by_spelling, gettext)
-            line = _AnswerLine(0, _first_choice(question, answer, name_by_spelling), words)
-        else:
-            first_choice = tuple(answer[:1]) if question.kind == "choosing" else ()
-            line = _AnswerLine(0, first_choice, describe_answer(question, answer, gettext))
+        line = answer_line(question, answer, name_by_spelling, gettext)
         voters[line].append(_describe_voter(ballot, gettext))
     return [(line.label, voters[line]) for line in sorted(voters)]
-
-
-def describe_reviewed_answer(
-    question: Question,
-    answer: Answer,
-    name_by_spelling: Mapping[str, str] | None,
-    gettext: Translate,
-    quote: Translate = isolated,
-) -> str:
-    """Return an answer with written names in words. `name_by_spelling` is None before a review."""
-    shown_names = dict(zip(question.choices, display_names(question, gettext), strict=True))
-    entries = list[tuple[str, int]]()
-    for name, votes in reviewed_votes(question, answer, name_by_spelling or {}).items():
-        entries.append((quote(shown_names.get(name, name)), votes))
-    for spelling, votes in written_votes(answer).items():
-        if name_by_spelling is None:
-            entries.append((gettext("Write-in (not reviewed)"), votes))
-        elif spelling not in name_by_spelling:
-            entries.append((gettext("Write-in (void)"), votes))
-    if question.counting_method.cumulative:
-        return ", ".join(f"{label} ({votes})" for label, votes in entries)
-    return join_names([label for label, _ in entries], gettext)
-
-
-def _first_choice(
-    question: Question, answer: Answer, name_by_spelling: Mapping[str, str] | None
-) -> tuple[int]:
-    """Return the sort key of an answer with written names, as if they were on the ballot."""
-    names = reviewed_votes(question, answer, name_by_spelling or {})
-    meant = [choice for choice, name in enumerate(question.choices) if name in names]
-    return (min(meant, default=len(question.choices)),)
 
 
 def _describe_voter(ballot: NamedBallot, gettext: Translate) -> str:
@@ -191,31 +136,3 @@ def _describe_voter(ballot: NamedBallot, gettext: Translate) -> str:
         remarks.append(gettext("on paper"))
     name = isolated(ballot.name)
     return f"{name} ({', '.join(remarks)})" if remarks else name
-
-
-def describe_answer(
-    question: Question, answer: Answer, gettext: Translate, quote: Callable[[str], str] = isolated
-) -> str:
-    """Return an answer that is not blank, in words. Written names stand as they were typed."""
-    names = [quote(name) for name in display_names(question, gettext)]
-    if question.kind == "ranking":
-        ranks = list[str]()
-        for place, tied_choices in enumerate(cast("Sequence[Sequence[int]]", answer), 1):
-            tied_names = " = ".join(names[choice] for choice in tied_choices)
-            ranks.append(f"{place}. {tied_names}")
-        return ", ".join(ranks)
-    if question.kind == "choosing":
-        chosen, written = split_answer(answer)
-        remark = gettext("written in")
-        written_names = [f"{quote(name)} ({remark})" for name in written]
-        return join_names([names[choice] for choice in chosen] + written_names, gettext)
-    numbers, _ = split_answer(answer)
-    lowest_score = 1 if question.counting_method.cumulative else 0  # no votes is no mention
-    translate = gettext if question.grades == YES_NO_GRADES else quote
-    # Without named grades, a score stands for itself.
-    grades = [translate(grade) for grade in question.grades] or range(question.best + 1)
-    scored = zip(names, numbers, strict=True)
-    parts = [f"{name} ({grades[score]})" for name, score in scored if score >= lowest_score]
-    for name, votes in written_votes(answer).items():
-        parts.append(f"{quote(name)} ({gettext('written in')}, {votes})")
-    return ", ".join(parts)

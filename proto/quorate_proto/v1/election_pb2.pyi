@@ -337,6 +337,10 @@ class Election(_message.Message):
     CORRECTIONS_FIELD_NUMBER: _builtins.int
     PAPER_FIELD_NUMBER: _builtins.int
     RESTORE_FIELD_NUMBER: _builtins.int
+    NAMED_VOTERS_FIELD_NUMBER: _builtins.int
+    ROLL_CALL_FIELD_NUMBER: _builtins.int
+    CLOSE_WHEN_ALL_VOTED_FIELD_NUMBER: _builtins.int
+    ALL_VOTED_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     creator: _builtins.str
     state: Global___ElectionState.ValueType
@@ -354,6 +358,14 @@ class Election(_message.Message):
     """the id of its own electorate, or of its meeting's; empty: the roll says who may vote"""
     members_only: _builtins.bool
     """reading it needs a token; see AuthService.GetReadToken"""
+    named_voters: _builtins.bool
+    """officers have named the members of its electorate, and `groups` is empty"""
+    roll_call: _builtins.bool
+    """officers see who voted how; see MeetingService.ListRollCall"""
+    close_when_all_voted: _builtins.bool
+    """the ballot of its electorate's last voter closes it"""
+    all_voted: _builtins.bool
+    """that has happened, at `end_time`"""
     @_builtins.property
     def groups(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]: ...
     @_builtins.property
@@ -440,10 +452,14 @@ class Election(_message.Message):
         corrections: Global___Corrections | None = ...,
         paper: Global___Paper | None = ...,
         restore: Global___Restore | None = ...,
+        named_voters: _builtins.bool = ...,
+        roll_call: _builtins.bool = ...,
+        close_when_all_voted: _builtins.bool = ...,
+        all_voted: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["announce_time", b"announce_time", "corrections", b"corrections", "delete_time", b"delete_time", "end_time", b"end_time", "expire_time", b"expire_time", "finish_time", b"finish_time", "open_time", b"open_time", "paper", b"paper", "restore", b"restore", "turnout", b"turnout"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["announce_time", b"announce_time", "annulled_because", b"annulled_because", "choices", b"choices", "corrections", b"corrections", "creator", b"creator", "definition_hash", b"definition_hash", "delete_time", b"delete_time", "electorate", b"electorate", "end_time", b"end_time", "expire_time", b"expire_time", "finish_time", b"finish_time", "groups", b"groups", "meeting", b"meeting", "members_only", b"members_only", "name", b"name", "open_time", b"open_time", "paper", b"paper", "restore", b"restore", "sealed", b"sealed", "state", b"state", "title", b"title", "turnout", b"turnout", "warning_codes", b"warning_codes", "warnings", b"warnings", "withdrawn", b"withdrawn"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["all_voted", b"all_voted", "announce_time", b"announce_time", "annulled_because", b"annulled_because", "choices", b"choices", "close_when_all_voted", b"close_when_all_voted", "corrections", b"corrections", "creator", b"creator", "definition_hash", b"definition_hash", "delete_time", b"delete_time", "electorate", b"electorate", "end_time", b"end_time", "expire_time", b"expire_time", "finish_time", b"finish_time", "groups", b"groups", "meeting", b"meeting", "members_only", b"members_only", "name", b"name", "named_voters", b"named_voters", "open_time", b"open_time", "paper", b"paper", "restore", b"restore", "roll_call", b"roll_call", "sealed", b"sealed", "state", b"state", "title", b"title", "turnout", b"turnout", "warning_codes", b"warning_codes", "warnings", b"warnings", "withdrawn", b"withdrawn"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -149,7 +149,8 @@ class MeetingServiceServicer:
 
     def ListRollCall(self, request, context):
         """Lists who gave which answer in a roll call, by member. For officers of any role. It is empty for any other vote,
-        until the vote is closed, and once it is annulled or deleted. NOT_FOUND.
+        until the vote is closed, and once it is annulled or deleted. NOT_FOUND. It also takes the name of an election
+        that is a roll call; `member` is then the number of an entry in that election's electorate.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -57,7 +57,8 @@ class MeetingServiceStub:
     """Says whether a proxy could be given, before its card is added to the roll. Needs the registrar's certificate."""
     ListRollCall: _grpc.UnaryUnaryMultiCallable[_meeting_pb2.ListRollCallRequest, _meeting_pb2.ListRollCallResponse]
     """Lists who gave which answer in a roll call, by member. For officers of any role. It is empty for any other vote,
-    until the vote is closed, and once it is annulled or deleted. NOT_FOUND.
+    until the vote is closed, and once it is annulled or deleted. NOT_FOUND. It also takes the name of an election
+    that is a roll call; `member` is then the number of an entry in that election's electorate.
     """
 
 @_typing.type_check_only
@@ -89,7 +90,8 @@ class MeetingServiceAsyncStub(MeetingServiceStub):
     """Says whether a proxy could be given, before its card is added to the roll. Needs the registrar's certificate."""
     ListRollCall: _aio.UnaryUnaryMultiCallable[_meeting_pb2.ListRollCallRequest, _meeting_pb2.ListRollCallResponse]  # type: ignore[assignment]
     """Lists who gave which answer in a roll call, by member. For officers of any role. It is empty for any other vote,
-    until the vote is closed, and once it is annulled or deleted. NOT_FOUND.
+    until the vote is closed, and once it is annulled or deleted. NOT_FOUND. It also takes the name of an election
+    that is a roll call; `member` is then the number of an entry in that election's electorate.
     """
 
 class MeetingServiceServicer(metaclass=_abc_1.ABCMeta):
@@ -172,7 +174,8 @@ class MeetingServiceServicer(metaclass=_abc_1.ABCMeta):
         context: _ServicerContext,
     ) -> _typing.Union[_meeting_pb2.ListRollCallResponse, _abc.Awaitable[_meeting_pb2.ListRollCallResponse]]:
         """Lists who gave which answer in a roll call, by member. For officers of any role. It is empty for any other vote,
-        until the vote is closed, and once it is annulled or deleted. NOT_FOUND.
+        until the vote is closed, and once it is annulled or deleted. NOT_FOUND. It also takes the name of an election
+        that is a roll call; `member` is then the number of an entry in that election's electorate.
         """
 
 def add_MeetingServiceServicer_to_server(servicer: MeetingServiceServicer, server: _typing.Union[_grpc.Server, _aio.Server]) -> None: ...

@@ -432,7 +432,7 @@ class Election(Generic[Box_co]):
 
         It rejects a voter who has voted and may not vote again, and then an invalid choice.
         `number` is that of the voter or the voting card. Only a roll call uses it: that is a
-        meeting's vote which records how each member voted.
+        vote which records how each member voted.
         """
         box = self.box
         previous_request = self.participation.get(voter)
@@ -445,7 +445,7 @@ class Election(Generic[Box_co]):
         except VoteError:
             return Outcome.VOTE_INVALID if vote else Outcome.CHOICE_NOT_FOUND
 
-        if self.entitled and isinstance(box, ContestBox):
+        if (self.entitled or self.electorate_id) and isinstance(box, ContestBox):
             box.call_roll(self.member_of(number), packed)  # does nothing unless it is a roll call
         self.participation[voter] = request_id
         return Outcome.ACCEPTED
@@ -462,6 +462,14 @@ class Election(Generic[Box_co]):
         self.extensions[request_id] = end_us
         self.end_us = end_us
         return Outcome.ACCEPTED
+
+    def end_now(self, cluster_us: int, reading_us: int) -> None:
+        """Move the end to now. The proposer's clock counts if the cluster clock lags behind it."""
+        now_us = max(cluster_us, reading_us)
+        if self.reached_us:  # the clock was set back, and the end must not precede the opening
+            now_us = max(now_us, self.reached_us)
+        if limits.is_time(now_us):
+            self.end_us = min(self.end_us, now_us)
 
     def annul(self, reason: str) -> None:
         """End it for good and discard its ballots, so that nobody can count them."""

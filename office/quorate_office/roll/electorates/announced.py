@@ -40,10 +40,12 @@ from quorate_office.roll.electorates.writing import (
     Candidate,
     EntryChange,
     Rules,
+    candidate_for,
+    candidates_among,
     public_keys,
     refusal,
 )
-from quorate_office.roll.roll_copy import accepts, code_state, in_pages
+from quorate_office.roll.roll_copy import accepts, in_pages
 from quorate_office.roll.shares.units import weight_unit
 from quorate_office.store.schema.electorates import NOTE_MISDIRECTED
 from quorate_proto.signing.codes import check_of_lookup, derive_card_code, derive_lookup
@@ -55,7 +57,6 @@ from quorate_record.formats.definition import needs_weights
 from quorate_record.meetings import card_name
 
 _DONE = PutRollBatchOutcome.DONE
-_LOOKED_UP_SINGLY = 20  # more voters are read from the copy of the roll
 
 
 class _SyncState(NamedTuple):
@@ -131,14 +132,19 @@ class Electorate:
             kind = plain.codes or LASTING_CODES
             officers_see_voters = plain.officers_see_voters
             by_heads = False
-        groups = tuple(election.groups)
-        is_sealed = bool(election.sealed)
+        rules = Rules(
+            groups=tuple(election.groups),
+            kind=kind,
+            is_sealed=bool(election.sealed),
+            by_heads=by_heads,
+            is_named=election.named_voters,
+        )
         return cls(
             client=client,
             codes=codes,
             id=election.electorate,
             name=election.name,
-            rules=Rules(groups=groups, kind=kind, is_sealed=is_sealed, by_heads=by_heads),
+            rules=rules,
             officers_see_voters=officers_see_voters,
             weights=weights,
         )
@@ -260,7 +266,8 @@ class Electorate:
         """
         wanted = set(logins)
         wanted -= {entry.name for entry in self.entries(wanted)}
-        candidates = [self._candidate(self.client.get_voter(login)) for login in sorted(wanted)]
+        voters = [self.client.get_voter(login) for login in sorted(wanted)]
+        candidates = [candidate_for(self.client, self.codes, voter) for voter in voters]
         for candidate in candidates:
             self.check_admission(candidate.voter)
         if not candidates:
@@ -281,7 +288,7 @@ class Electorate:
         """Raise LocalError unless a voter with this group and weight can get an entry."""
         name = voter.display_name or voter.name
         weight = self.rules.weight_of(voter)
-        if voter.group not in self.rules.groups:
+        if not self.rules.allows_group(voter.group):
             groups = ", ".join(self.rules.groups)
             raise local_error(
                 f"{quoted(name)} is in the group {quoted(voter.group)}, and this vote is for "
@@ -355,7 +362,7 @@ class Electorate:
             return []
         entries = {entry.name: entry for entry in self.entries(only) if entry.group != OWN_KEYS}
         have_voted = list[str]()
-        for voter, code, _ in self._on_roll(entries):
+        for voter, code, _ in candidates_among(self.client, self.codes, entries):
             entry = entries[voter.name]
             # A voter who has made their own keys since was told to keep their code for this vote.
             if not voter.number or voter.own_keys or voter.public_key == entry.public_key:
@@ -454,25 +461,6 @@ class Electorate:
 
     def _require_secret(self) -> bytes:
         return require_secret(self.codes, self.id, self.name)
-
-    def _candidate(self, voter: Voter) -> Candidate:
-        letter = self.codes.get(voter.name)
-        cluster = self.client.get_roll_head().cluster
-        return Candidate.of(voter, letter, code_state(voter, letter, cluster))
-
-    def _on_roll(self, logins: Collection[str]) -> list[Candidate]:
-        if len(logins) > _LOOKED_UP_SINGLY:
-            return [
-                Candidate.of(voter, letter, state)
-                for voter, letter, state in Directory(self.client, self.codes).entries()
-                if voter.name in logins
-            ]
-        candidates = list[Candidate]()
-        for login in logins:
-            with suppress(NotFound):
-                candidates.append(self._candidate(self.client.get_voter(login)))
-        # `get_voter` also finds other spellings of a name.
-        return [candidate for candidate in candidates if candidate.voter.name in logins]
 
     def _add(self, candidates: list[Candidate]) -> RollChanged:
         cluster = self.client.get_roll_head().cluster

@@ -8,6 +8,7 @@ Rule 2. An attempt drops what an earlier one has left, and begins again. The clu
 
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from operator import itemgetter
 from secrets import randbelow, token_bytes
@@ -20,6 +21,7 @@ from quorate_client import (
     Client,
     LocalError,
     NotDone,
+    NotFound,
     PutRollBatchOutcome,
     RollChange,
     RollChanged,
@@ -32,7 +34,7 @@ from quorate_office.refusal import Refused
 from quorate_office.roll.credentials import END_OF_NUMBERS, FIRST_NUMBER, CodeList, Letter
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates.secret import delete_secrets, derive_code, make_secret
-from quorate_office.roll.roll_copy import CodeState
+from quorate_office.roll.roll_copy import CodeState, code_state
 from quorate_proto.signing.codes import derive_lookup, derive_seeds
 from quorate_proto.signing.electorate import MEMBER, OWN_KEYS
 from quorate_proto.signing.roll import SALT_BYTES, Add, hash_name
@@ -42,6 +44,7 @@ from quorate_record.formats.signed_messages import Head
 Progress = Callable[[int, int], None]
 """Called with the number of entries written, and their total."""
 EntryChange = tuple[RollChange, VoterDetails | None]
+_LOOKED_UP_SINGLY = 20  # more voters are read from the copy of the roll
 
 
 class Candidate(NamedTuple):
@@ -59,6 +62,29 @@ class Candidate(NamedTuple):
         return cls(voter, code, has_own_keys)
 
 
+def candidates_among(client: Client, codes: CodeList, logins: Collection[str]) -> list[Candidate]:
+    """Return those with these login ids who are on the roll."""
+    if len(logins) > _LOOKED_UP_SINGLY:
+        return [
+            Candidate.of(voter, letter, state)
+            for voter, letter, state in Directory(client, codes).entries()
+            if voter.name in logins
+        ]
+    candidates = list[Candidate]()
+    for login in logins:
+        with suppress(NotFound):
+            candidates.append(candidate_for(client, codes, client.get_voter(login)))
+    # `get_voter` also finds other spellings of a name.
+    return [candidate for candidate in candidates if candidate.voter.name in logins]
+
+
+def candidate_for(client: Client, codes: CodeList, voter: Voter) -> Candidate:
+    """Return a voter of the roll as a candidate."""
+    letter = codes.get(voter.name)
+    cluster = client.get_roll_head().cluster
+    return Candidate.of(voter, letter, code_state(voter, letter, cluster))
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Rules:
     """The rules for who gets an entry, and with which weight and keys.
@@ -66,6 +92,7 @@ class Rules:
     Attributes:
         kind: "election" or "lasting", as a definition's `codes`.
         by_heads: every entry has the weight 1.
+        is_named: officers name its voters, who may be in any group.
     """
 
     groups: Collection[str]
@@ -73,10 +100,15 @@ class Rules:
     is_meeting: bool = False
     is_sealed: bool = False
     by_heads: bool = False
+    is_named: bool = False
+
+    def allows_group(self, group: str) -> bool:
+        """Return whether a member of this group may get an entry."""
+        return self.is_named or group in self.groups
 
     def takes(self, voter: Voter) -> bool:
         """Return whether a voter gets an entry."""
-        if voter.group not in self.groups:
+        if not self.allows_group(voter.group):
             return False
         # A voter outside the signed roll has no number for a meeting, and no ballot key.
         needs_signed_roll = self.is_meeting or (self.is_sealed and self.kind != ELECTION_CODES)

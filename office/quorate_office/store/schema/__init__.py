@@ -80,5 +80,6 @@ MIGRATIONS: tuple[Callable[[sqlite3.Connection, Path], None], ...] = (
     _add_missing_tables,  # former wordings, mails to proxy holders, and meetings' mailings
     _add_missing_tables,  # the values of a member list that the officer has seen
     _add_missing_tables,  # disclosed codes
+    _add_missing_tables,  # the named voters of drafts
 )
 """The migration at index N leads from version N to N + 1. It gets the officer's folder."""

@@ -76,4 +76,15 @@ RENUMBERINGS = Table(
 )
 """The next roll number of each member with a disclosure who was removed and added again."""
 
-TABLES = (ELECTORATES, MISDIRECTED, DISCLOSURES, CODE_COUNTS, RENUMBERINGS)
+DRAFT_VOTERS = Table(
+    "draft_voters",
+    Holds.PERSONAL,
+    """
+    CREATE TABLE draft_voters (login TEXT NOT NULL, draft TEXT NOT NULL, UNIQUE (login, draft));
+    """,
+    person="login",
+    key=("login", "draft"),
+)
+"""The named voters of each draft, until it is announced or discarded."""
+
+TABLES = (ELECTORATES, MISDIRECTED, DISCLOSURES, CODE_COUNTS, RENUMBERINGS, DRAFT_VOTERS)

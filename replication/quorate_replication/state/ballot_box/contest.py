@@ -4,7 +4,7 @@ The box adds the ballots up into a profile for each question: how many votes eac
 answer has. After three ballots, a motion's profile might say "yes: 2, no: 1". The nodes count the
 result from the profiles, outside the state machine.
 
-A roll call is a meeting's vote that records how each member voted.
+A roll call is a vote that records how each member voted.
 
 Rule 1: a profile counts how often each answer to a question was given. Its order reveals nothing
 about who gave which.

@@ -23,6 +23,7 @@ from quorate_record.formats import audit_log
 from quorate_record.formats.audit_log import Action
 from quorate_replication.state.ballot_box.contest import ContestBox
 from quorate_replication.state.ballot_box.sealed import SealedBox
+from quorate_replication.state.commands.all_voted import have_all_voted
 from quorate_replication.state.commands.audit_rows import action_row
 from quorate_replication.state.commands.paper import ballot_weight
 from quorate_replication.state.commands.sealed_audit import (
@@ -69,7 +70,7 @@ def corrections_of(state: StateStore, election: Election) -> Summary:
         closed_early = history.closed_early
     elif holds(election, ContestBox) and not election.annulled_because:
         planned_end_us = max([election.box.terms.ends_us, *extensions])
-        closed_early = election.end_us < planned_end_us
+        closed_early = election.end_us < planned_end_us and not have_all_voted(state, election)
     remarks = [
         SignedRemark(row, state.signed.signers.certificate(row.by))
         for row in map(audit_log.read, corrections.remarks)

@@ -192,7 +192,7 @@ def _format_of_vote(draft: VoteDraft) -> DataFormat:
 
 def _format_of_definition(definition: bytes) -> DataFormat:
     terms = parse_definition(definition)
-    if needs_format_9(terms.questions):
+    if terms.has_format_9_settings or needs_format_9(terms.questions):
         return DataFormat.V9
     if needs_format_8(terms.questions):
         return DataFormat.V8
@@ -275,8 +275,10 @@ def _put_draft(state: StateStore, action: PutDraft, act: pb.Act, _: pb.Batch) ->
         terms = parse_definition(definition)
     except ValueError:
         return Outcome.MALFORMED
-    is_for_meeting = terms.roll_call or terms.by_hands or any(map(needs_meeting, terms.questions))
+    is_for_meeting = terms.by_hands or any(map(needs_meeting, terms.questions))
     if sha256(definition).digest() != action.definition or is_for_meeting:
+        return Outcome.MALFORMED
+    if terms.roll_call and not terms.codes:  # a roll call goes by the numbers of an electorate
         return Outcome.MALFORMED
     if current is None and len(state.drafts) >= limits.MAX_DRAFTS:
         return Outcome.TOO_MANY_DRAFTS
@@ -357,18 +359,14 @@ def _electorate_for(
 
 
 def _close(state: StateStore, election: Election, _: Close, __: pb.Act, batch: pb.Batch) -> Outcome:
-    """End online voting now. The proposer's clock counts if the cluster clock lags behind it."""
+    """End online voting now."""
     if state.is_closed(election):
         return Outcome.ELECTION_CLOSED
     if not holds(election, ContestBox) or not election.box.terms.close_by_hand:
         return Outcome.NOT_BY_HAND
 
     election = state.mutable(election)
-    now_us = max(state.clock.now_us, batch.clock_us)
-    if election.reached_us:  # the clock was set back, and the end must not precede the opening
-        now_us = max(now_us, election.reached_us)
-    if limits.is_time(now_us):
-        election.end_us = min(election.end_us, now_us)
+    election.end_now(state.clock.now_us, batch.clock_us)
     if not state.await_paper(election):
         state.close_contest(election, election.end_us)
     return Outcome.ACCEPTED

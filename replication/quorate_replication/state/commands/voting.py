@@ -16,6 +16,7 @@ from quorate_replication.state.ballot_box.simple import (
     pack_ballot_paper,
 )
 from quorate_replication.state.commands import removing
+from quorate_replication.state.commands.all_voted import close_if_all_voted
 from quorate_replication.state.election import Election, was_late
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.roll.voters import VoterSummary
@@ -78,7 +79,9 @@ def cast_ballot(state: StateStore, command: pb.CastBallot, batch: pb.Batch) -> O
 
     # Course codes 4 and 5: `count` rejects a second ballot, and then a choice that is not offered.
     election = state.mutable(election)
-    return election.count(voter_name, command.choice, request_id, vote, weight, number)
+    outcome = election.count(voter_name, command.choice, request_id, vote, weight, number)
+    close_if_all_voted(state, election, batch)
+    return outcome
 
 
 def _read_fields_of_newer_formats(command: pb.CastBallot, data_format: int) -> tuple[int, bytes]:

@@ -1,0 +1,96 @@
+"""Reads and writes the settings `voters`, `roll_call` and `close_when_all_voted`.
+
+Each of them implies an electorate with its own codes. The first two also imply that only its voters
+read the election. A file may state `codes` and `audience` otherwise.
+"""
+
+from typing import cast
+
+from quorate_client import LoginId
+from quorate_common.messages import Message
+from quorate_counting.definition import ELECTION_CODES, MEMBERS
+from quorate_office.election_toml.errors import ElectionFileError, Table
+from quorate_proto.signing.confusables import name_key
+
+MAX_NAMED_VOTERS = 1000
+_MAX_NAME_CHARS = 320
+"""An e-mail address may be that long."""
+_ORDINARY_ONLY = {
+    "voters": Message(
+        "a secret ballot is for whole groups; choose groups, or an ordinary ballot",
+        code="voters-sealed",
+    ),
+    "roll_call": Message(
+        "a secret ballot cannot be a roll call; choose one of them", code="roll-call-sealed"
+    ),
+    "close_when_all_voted": Message(
+        "a secret ballot cannot close when all have voted; choose one of them",
+        code="all-voted-sealed",
+    ),
+}
+
+
+def implied_fields(table: Table, *, is_sealed: bool) -> Table:
+    """Return the definition's fields that follow from the settings. Raises ElectionFileError."""
+    settings = [key for key in _ORDINARY_ONLY if table.get(key, False) is not False]
+    if not settings:
+        return {}
+    if is_sealed:
+        raise ElectionFileError((settings[0],), _ORDINARY_ONLY[settings[0]])
+    fields: Table = {"codes": ELECTION_CODES}
+    if "voters" in settings:
+        fields["named_voters"] = True
+    if "voters" in settings or "roll_call" in settings:
+        fields["audience"] = MEMBERS
+    return fields
+
+
+def read_voters(table: Table) -> tuple[str | LoginId, ...]:
+    """Return the voters as they are written. Raises ElectionFileError."""
+    if "voters" not in table:
+        return ()
+    if "groups" in table:
+        reason = Message("cannot be used with groups; remove one of them", code="voters-and-groups")
+        raise ElectionFileError(("voters",), reason)
+    if not isinstance(table["voters"], list):
+        raise ElectionFileError(("voters",), 'must be a list: ["Ann Archer", "ben@example.org"]')
+    values = cast("list[object]", table["voters"])
+    if not values:
+        reason = Message("nobody is named as a voter; name at least one", code="voters-empty")
+        raise ElectionFileError(("voters",), reason)
+    if len(values) > MAX_NAMED_VOTERS:
+        reason = Message(
+            f"there are {len(values)}, {MAX_NAMED_VOTERS} are allowed",
+            code="list-too-long",
+            count=len(values),
+            most=MAX_NAMED_VOTERS,
+        )
+        raise ElectionFileError(("voters",), reason)
+
+    voters = list[str | LoginId]()
+    for index, value in enumerate(values):
+        voter = _read_voter(value, index)
+        if voter in voters:
+            raise ElectionFileError(("voters", index), Message("appears twice", code="duplicate"))
+        voters.append(voter)
+    return tuple(voters)
+
+
+def _read_voter(value: object, index: int) -> str | LoginId:
+    match value:
+        case str() if _is_name(value):
+            return value
+        case {"login": str() as login, **others} if _is_name(login) and not others:
+            return LoginId(login)
+        case _:
+            reason = "must be a member's name, e-mail address or member number, in quotes"
+            raise ElectionFileError(("voters", index), reason)
+
+
+def _is_name(text: str) -> bool:
+    return len(text) <= _MAX_NAME_CHARS and bool(name_key(text).strip())
+
+
+def written_voter(voter: str | LoginId) -> object:
+    """Return the value from which `read_voters` reads this voter."""
+    return {"login": voter.login} if isinstance(voter, LoginId) else voter

@@ -1,0 +1,123 @@
+"""Who voted how in an election that is a roll call, for its officers.
+
+The nodes keep each answer under the number of an entry in the election's electorate, and the entry
+has the name. Erasing a member drops the name and keeps the answer. Deleting the ballots drops both.
+"""
+
+from collections import defaultdict
+from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
+from typing import NamedTuple, cast
+
+from quorate_client import Client, ElectionState, NotFound
+from quorate_counting.answers import Answer
+from quorate_counting.display import isolated
+from quorate_counting.publishing.publication import Publication
+from quorate_counting.publishing.sentences import Translate, untranslated
+from quorate_office.accepted_names import accepted_names
+from quorate_office.answer_lines import AnswerLine, answer_line
+from quorate_proto.signing.confusables import name_key
+from quorate_proto.signing.encoding import from_json
+from quorate_proto.v1.election_pb2 import Election
+from quorate_proto.v1.meeting_pb2 import RollCallVote
+from quorate_proto.v1.roll_pb2 import Voter
+from quorate_record.write_in_review import Accepted
+
+_CLOSED_STATES = (ElectionState.CLOSED, ElectionState.PUBLISHED)
+
+
+class Entry(NamedTuple):
+    """A voter of a roll call. An erased member has no login id, no name, and the weight 0.
+
+    Attributes:
+        answers: one for each question, or None if they did not vote. A number is a spoilt answer.
+    """
+
+    login_id: str
+    display_name: str
+    weight: int
+    answers: Sequence[Answer | int] | None
+    is_erased: bool = False
+    on_paper: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class RollCall:
+    """The whole electorate of a closed roll call, by name, with erased members last.
+
+    Attributes:
+        is_deleted: the names were deleted with the ballots, so there are no entries.
+        accepted: the names that a review has accepted for the spellings of write-ins.
+    """
+
+    entries: tuple[Entry, ...] = ()
+    is_deleted: bool = False
+    accepted: Accepted = field(default_factory=dict[str, dict[str, str]])
+
+    @property
+    def absent(self) -> list[Entry]:
+        """Those who did not vote."""
+        return [entry for entry in self.entries if entry.answers is None]
+
+    def by_answer(
+        self,
+        publication: Publication,
+        question_index: int,
+        gettext: Translate = untranslated,
+        quote: Translate = isolated,
+    ) -> list[tuple[str, list[Entry]]]:
+        """Return each answer to a question in words, with who gave it. "Did not vote" is last."""
+        question = publication.definition.questions[question_index]
+        name_by_spelling = self.accepted.get(question.id)
+        voters = defaultdict[AnswerLine, list[Entry]](list)
+        for entry in self.entries:
+            answer = None if entry.answers is None else entry.answers[question_index]
+            line = answer_line(question, answer, name_by_spelling, gettext, quote)
+            voters[line].append(entry)
+        return [(line.label, voters[line]) for line in sorted(voters)]
+
+
+def read_roll_call(client: Client, name: str) -> RollCall | None:
+    """Return an election's roll call (any officer). Raises NotFound.
+
+    It is None until the close, for an annulled election, a meeting's vote, and any other election.
+    """
+    details = client.get_election_details(name, as_officer=True)
+    election = details.election
+    if not _has_roll_call(election):
+        return None
+    if election.HasField("delete_time"):
+        return RollCall(is_deleted=True)
+
+    votes = {vote.member: vote for vote in client.list_roll_call(name)}
+    entries = list[Entry]()
+    with suppress(NotFound):  # the ballots may have been deleted just now
+        for voter in client.list_entries(election.electorate):
+            entries.append(_entry(voter, votes.pop(voter.number, None)))
+    entries.sort(key=lambda entry: (name_key(entry.display_name), entry.login_id))
+
+    if len(entries) < election.turnout.eligible or votes:
+        if client.get_election(name, as_officer=True).HasField("delete_time"):
+            return RollCall(is_deleted=True)
+        # No list has the entry of an erased member.
+        entries += [_entry(None, vote) for vote in votes.values()]
+        entries += [_entry(None, None)] * (election.turnout.eligible - len(entries))
+    if not any(question.write_ins for question in details.definition.questions):
+        return RollCall(tuple(entries))
+    return RollCall(tuple(entries), accepted=accepted_names(client.read_audit_log(), name))
+
+
+def _has_roll_call(election: Election) -> bool:
+    if not election.roll_call or election.meeting:
+        return False
+    return election.state in _CLOSED_STATES and not election.paper.awaited
+
+
+def _entry(voter: Voter | None, vote: RollCallVote | None) -> Entry:
+    answers = None if vote is None else cast("Sequence[Answer | int]", from_json(vote.vote))
+    on_paper = vote is not None and vote.on_paper
+    if voter is None:
+        return Entry("", "", weight=0, answers=answers, is_erased=True, on_paper=on_paper)
+    display_name = voter.display_name or voter.name
+    return Entry(voter.name, display_name, voter.weight or 1, answers, on_paper=on_paper)
