@@ -20,7 +20,7 @@ _REMAINS = {
     Kind.NODE: "the disk of {where}, which is down or still at work; it cleans itself when it runs",
     Kind.FILE: "{where} has the name or the e-mail address; check it, and edit or delete it",
     Kind.STORED: "{where}, which is kept in that folder's office.sqlite, has the name or the "
-    "e-mail address; change it at the desk. A meeting's earlier agendas go when it ends",
+    "e-mail address; change it at the desk",
     Kind.UNSEARCHED: "{where} was not searched; check it yourself",
     Kind.BACKUP_FILE: "{where} is a backup from before; make a new one, and delete this one",
     Kind.CODE_LIST: "the codes file, which was not found; repeat this with --codes FILE.csv",
@@ -39,6 +39,15 @@ _REMAINS = {
     Kind.HASHED_ROWS: "without the name: a salted hash in {amount:,} row{s} of the audit log",
 }
 """The text for each kind of `Remnant`. `{s}` is the plural ending."""
+_IN_TABLES = {
+    "meeting_editions": "an agenda that was sent to the members has the name; it goes when its "
+    "meeting ends, or with `quorate mail forget MEETING`",
+    "former_wordings": "an earlier wording of a meeting's vote has the name; it goes when the "
+    "meeting's votes are deleted",
+    "meeting_notes": "a note or an earlier wording for a meeting's minutes has the name; edit the "
+    "note at the desk. Both go when the meeting's votes are deleted",
+}
+"""The texts for those tables of a store that the officer cannot simply edit."""
 _KINDS_WITH_PATH = {Kind.FILE, Kind.STORED, Kind.UNSEARCHED, Kind.BACKUP_FILE}
 
 
@@ -83,6 +92,8 @@ def erasure_json(erasure: Erasure, *, done: bool) -> dict[str, object]:
 
 def _describe(remnant: Remnant) -> str:
     kind, where, amount = remnant
+    if kind is Kind.STORED and Path(where).name in _IN_TABLES:
+        return _IN_TABLES[Path(where).name]
     if kind in _KINDS_WITH_PATH:
         where = _relative_path(Path(where))
     return _REMAINS[kind].format(where=where, amount=amount, s="" if amount == 1 else "s")

@@ -1,8 +1,11 @@
 """Lists an officer's folders, and searches their files for a person. It changes nothing."""
 
 import codecs
+import email
+import email.policy
 import html
 import os
+import re
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from enum import Enum, auto
@@ -28,6 +31,8 @@ _PACKED = frozenset({".pdf", ".doc", ".docx", ".odt", ".zip", ".gz", ".tgz", ".7
 _DATABASES = {name + end for name in (STORE_FILE, QUEUE_FILE) for end in ("", "-wal", "-shm")}
 _SQLITE = b"SQLite format 3"
 _UTF_16 = (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
+_ESCAPE = re.compile(r"\\+(?:u(?P<code>[0-9a-fA-F]{4})|[nrt])")
+"""An escape of JSON or TOML. It has more backslashes in a document that is inside another."""
 
 
 class Finding(Enum):
@@ -158,6 +163,8 @@ def _has_person(path: Path, head: bytes, search: NameSearch) -> bool:
     content = read_file(path, limit=MAX_FILE_BYTES)
     if is_database:  # nothing separates the values of a row
         return search.may_be_in(content.decode(errors="replace"))
+    if path.suffix.lower() == ".eml" and _is_in_mail(content, search):
+        return True
     if is_table:
         with suppress(InputError):
             rows = (row for table in read_tables(content) for row in table.rows)
@@ -170,7 +177,25 @@ def _is_text(head: bytes) -> bool:
 
 
 def _is_in_text(content: bytes, search: NameSearch) -> bool:
-    return search.is_in(html.unescape(_decode(content)))
+    text = html.unescape(_decode(content))
+    return search.is_in(text, _ESCAPE.sub(_unescape, text))
+
+
+def _unescape(escape: re.Match[str]) -> str:
+    """Return the escaped character. Otherwise the n of a line break would join the next word."""
+    return chr(int(escape["code"], 16)) if escape["code"] else " "
+
+
+def _is_in_mail(content: bytes, search: NameSearch) -> bool:
+    """Search a mail's subject and parts, which are encoded for transport."""
+    mail = email.message_from_bytes(content, policy=email.policy.default)
+    if search.is_in(str(mail.get("Subject", ""))):
+        return True
+    for part in mail.walk():
+        payload = part.get_payload(decode=True)
+        if isinstance(payload, bytes) and _is_in_text(payload, search):
+            return True
+    return False
 
 
 def _decode(content: bytes) -> str:

@@ -115,8 +115,10 @@ def stored_texts(folder: Path) -> Iterator[tuple[str, bytes]]:
 
 
 def _as_text(row: Iterable[object]) -> bytes:
-    return b"\n".join(map(_as_bytes, row))
+    """Return a row as UTF-8, even if it has a binary id: that would hide the texts beside it."""
+    cells = [_decode(value) for value in row]
+    return "\n".join(cells).replace("\0", " ").encode()
 
 
-def _as_bytes(value: object) -> bytes:
-    return value if isinstance(value, bytes) else str(value).encode()
+def _decode(value: object) -> str:
+    return value.decode(errors="replace") if isinstance(value, bytes) else str(value)

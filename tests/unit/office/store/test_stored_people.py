@@ -1,16 +1,24 @@
 """Erasure from an officer's folder, in the cases that need no cluster."""
 
+import json
+from dataclasses import replace
+from email.message import EmailMessage
+
 import pytest
 
 from quorate_office.erasure.other_files import Finding, read_heads, search_files
 from quorate_office.erasure.own_files import OwnFiles, Traces
+from quorate_office.letters.editions import Edition
+from quorate_office.mail.mailings import Mailings
 from quorate_office.mail.queue import Kind, MailQueue
+from quorate_office.meetings.votes import draft_of, motion
 from quorate_office.roll.credentials import CodeList
 from quorate_office.store.database import STORE_FILE, Store
 from quorate_office.store.released import Documents
 from quorate_office.store.schema import TABLES
 from quorate_office.store.schema.documents import ATTACHMENTS, SETTINGS
 from quorate_office.store.schema.table import Holds
+from support.fakes.fake_meeting import TERMS, meeting, vote
 
 LOGIN = "Zoe Quuxley"
 
@@ -77,3 +85,30 @@ def test_erasure_reports_names_that_stay_in_the_store_or_a_damaged_file(letters,
         "a.txt": Finding.STORED,
         "mail_words": Finding.STORED,
     }
+
+
+@pytest.mark.parametrize(
+    "wording", [f"Expel {LOGIN}", f"Expel:\n{LOGIN}", "Expel Zoë\nQuuxley", f'Expel "{LOGIN}"']
+)
+@pytest.mark.parametrize("meeting_id", [bytes(16), b"\xff" * 16])
+def test_erasure_reports_a_name_in_an_agenda_that_was_sent(letters, wording, meeting_id):
+    expulsion = vote(draft=draft_of(motion(wording), title="Expulsion"))
+    sent = meeting(expulsion, terms=replace(TERMS, meeting_id=meeting_id))
+    Mailings(letters.store, sent.name, sent.terms.meeting_id).keep_edition(Edition.of(sent))
+    assert erase(letters) == {"meeting_editions": Finding.STORED}
+    MailQueue(letters.store).forget(sent.name)
+    assert not erase(letters)
+
+
+def test_erasure_reports_a_name_that_a_file_has_escaped(letters, tmp_path):
+    (tmp_path / "a.json").write_text(json.dumps({"text": "Elect:\nZoë Quuxley"}))
+    assert erase(letters) == {"a.json": Finding.MENTION}
+
+
+@pytest.mark.parametrize("encoding", ["quoted-printable", "base64"])
+def test_erasure_reports_a_name_in_a_kept_mail_to_somebody_else(letters, tmp_path, encoding):
+    mail = EmailMessage()
+    mail["To"] = "bob@example.org"
+    mail.set_content("1. Expel Zoë Quuxley", cte=encoding)
+    (tmp_path / "1.eml").write_bytes(mail.as_bytes())
+    assert erase(letters) == {"1.eml": Finding.MENTION}
