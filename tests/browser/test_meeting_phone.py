@@ -371,3 +371,30 @@ def test_warning_of_a_missing_library_goes_once_it_has_arrived(
     expect(page.get_by_label("Yes")).to_be_visible()
     expect(warning).to_be_hidden()
     window.context.close()
+
+
+@pytest.mark.extended
+def test_holder_casts_different_answers_with_one_button(chromium: Browser, site: Council) -> None:
+    meeting = Assembly(site)
+    holder = site.someone()
+    meeting.admit(holder)
+    for _ in range(2):
+        meeting.give_proxy(site.someone(), holder)
+    vote = meeting.open()
+    window = Window(chromium, holder.site_url)
+    page = window.page
+    follow_link(page, meeting, holder)
+    together = page.get_by_role("button", name="Cast these ballots")
+    expect(together).to_have_count(0)
+
+    ballots = page.locator(".ballot")
+    for index, answer in enumerate(("Yes", "No", "Abstain")):
+        ballots.nth(index).get_by_label(answer, exact=True).check()
+    expect(together).to_have_text("Cast these ballots (3/3)")
+    assert not barriers(page, "meeting-different-answers", "phone")
+    together.click()
+    expect(page.locator(".total")).to_have_text("Ballots cast: 3 of 3.")
+    expect(together).to_have_count(0)
+    site.close(vote)
+    assert site.results(vote)[0].counts == (1, 1, 1)
+    assert not window.complaints

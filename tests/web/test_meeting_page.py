@@ -102,6 +102,48 @@ def test_a_form_for_all_says_which_ballots_are_done_and_can_be_sent_again(
     assert council.results(vote)[0].counts[:2] == (0, 3)
 
 
+def holder_of_three(council: Council):
+    """Return a meeting, a holder, and the members by card. The holder's own card is 0."""
+    meeting = Assembly(council)
+    holder = council.someone()
+    meeting.admit(holder)
+    members = {0: holder}
+    for _ in range(2):
+        member = council.someone()
+        members[meeting.give_proxy(member, holder)] = member
+    return meeting, holder, members
+
+
+def test_holder_without_scripts_casts_different_answers_with_one_button(council: Council) -> None:
+    meeting, holder, members = holder_of_three(council)
+    vote = meeting.open()
+    page = meeting.enter(holder)
+    empty = holder.press(page, "Cast these ballots")
+    assert (empty.status, council.cast(vote)) == (422, 0)
+    assert "No ballot was cast." in empty.text
+
+    answers = {f"c{card}-q0": str(choice) for choice, card in enumerate(members)}
+    for _ in range(2):
+        done = holder.press(page, "Cast these ballots", answers)
+        assert (done.status, done.text.count("The ballot is counted.")) == (200, 3)
+    council.close(vote)
+    assert council.results(vote)[0].counts == (1, 1, 1)
+
+
+def test_one_button_names_the_ballots_that_it_has_not_cast(council: Council) -> None:
+    meeting, holder, members = holder_of_three(council)
+    _, taken, skipped = members
+    vote = meeting.open()
+    page = meeting.enter(holder)
+    holder.press(page, f"Cast for {members[taken].name}", {"q0": "0"})
+    partly = holder.press(page, "Cast these ballots", {"c0-q0": "1", f"c{taken}-q0": "1"})
+    assert partly.status == 409
+    assert f"Counted: Your own ballot. Not counted: {members[taken].name}. A ballot" in partly.text
+    assert f"Still to cast: {members[skipped].name}" in partly.text
+    council.close(vote)
+    assert council.results(vote)[0].counts == (1, 1, 0)
+
+
 def test_a_stream_sends_only_the_items_of_the_agenda_that_change(council: Council) -> None:
     meeting, member = Assembly(council), council.someone()
     meeting.admit(member)

@@ -83,7 +83,9 @@ _ROUTES = [  # tried in this order
     Route("/booth/index.html", site.booth),
     Mount("/booth", StaticFilesApp()),
 ]
-_BALLOTS = frozenset({"/cast", "/meeting/cast", "/meeting/cast-all", "/sealed/cast"})
+_BALLOTS = frozenset(
+    {"/cast", "/meeting/cast", "/meeting/cast-all", "/meeting/cast-each", "/sealed/cast"}
+)
 """The paths that a busy server serves first."""
 _NEVER_QUEUED = ("/alive", "/ready", hold.PATH, "/looks/", "/booth/", portal.PREFIX)
 """They cost little, and a busy server must not look dead. The portal has slots of its own."""

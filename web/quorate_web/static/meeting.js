@@ -241,6 +241,7 @@ async function submit(event) {
   if (hasChangedHands()) return leave();
   if (form.closest(".all-ballots")) return castAll(form);
   if (form.closest(".instructed")) return castInstructed(form);
+  if (form.closest(".together")) return castTogether(form);
   const ballot = form.closest(".ballot");
   if (!(await mayCast(form, event.submitter, updateAll)) || "sending" in form.dataset) return;
   await send(form, new FormData(form));
@@ -273,6 +274,19 @@ const freeForms = (all) => pendingForms(all).filter((each) => !each.dataset.inst
 
 const instructedForms = (all) => pendingForms(all).filter((each) => each.dataset.instructed === answersOf(each));
 
+/** Return those that have an answer: the holder's, or that of an instruction. */
+const answeredForms = (all) => pendingForms(all).filter((form) => "changed" in form.dataset || form.dataset.instructed === answersOf(form));
+
+/** Offer one button for the ballots that have an answer, unless "Cast as instructed" would do the same. */
+function updateTogether() {
+  const together = root.querySelector(".together > form:not([data-sending])");
+  if (!together) return;
+  const answered = answeredForms(together);
+  const hasOwnAnswer = answered.length > instructedForms(together).length;
+  together.hidden = answered.length < 2 || !hasOwnAnswer;
+  together.querySelector("span").textContent = `(${answered.length}/${pendingForms(together).length})`;
+}
+
 /** Let each form for several ballots name those that it would cast, and hide it if it is of no use. */
 function updateAll() {
   for (const all of root.querySelectorAll(":is(.all-ballots, .instructed) form:not([data-sending])")) {
@@ -284,7 +298,38 @@ function updateAll() {
     all.parentElement.hidden = !cards.length || isAlone;
     if (isAlone) forms[0].closest("details")?.setAttribute("open", "");
   }
+  updateTogether();
   updateTotal();
+}
+
+/**
+ * Cast each ballot that has an answer, with that answer. One that goes against its instruction waits
+ * for the holder's word. The first goes alone: it finds a mistake in a typed code, once.
+ */
+async function castTogether(together) {
+  setSending(together, true);
+  const allowed = [];
+  for (const form of answeredForms(together)) {
+    if (await mayCast(form, null, updateAll)) allowed.push(form);
+  }
+  const typedCode = [...root.querySelectorAll("[name=code]")].find((field) => field.value)?.value;
+  const ballots = new Map();
+  for (const form of allowed) {
+    if ("sending" in form.dataset || !form.isConnected) continue; // its own button was quicker
+    const fields = new FormData(form);
+    if (typedCode && !fields.get("code")) fields.set("code", typedCode);
+    ballots.set(form, fields);
+    setSending(form, true);
+  }
+  const [first, ...others] = ballots.keys();
+  if (first && !(await send(first, ballots.get(first)))) return;
+  const lacksCode = first?.dataset.e && !member.code;
+  if (lacksCode) for (const form of others) setSending(form, false);
+  else await inTurns(others.values(), (form) => send(form, ballots.get(form)));
+  setSending(together, false);
+  updateAll();
+  showTotal(together, { keepsForm: true });
+  root.querySelector(".against p")?.focus();
 }
 
 /** Cast each ballot that still has the answers of its instruction. */
@@ -306,15 +351,18 @@ function inTurns(queue, sendOne) {
 const progressText = (cast, count) => texts.progress.replace("{cast}", cast).replace("{count}", count);
 
 /** Replace a form for several ballots by the total of all the holder's ballots. One total is enough. */
-function showTotal(all) {
-  root.querySelector(".total")?.parentElement.setAttribute("hidden", "");
+function showTotal(all, { keepsForm = false } = {}) {
+  root.querySelector(".total")?.closest(".all-ballots, .instructed")?.setAttribute("hidden", "");
   root.querySelector(".total")?.remove();
   const total = Object.assign(document.createElement("p"), { className: "total", tabIndex: -1 });
   total.dataset.vote = all.elements.vote.value;
-  all.replaceWith(total);
+  if (keepsForm) all.before(total);
+  else all.replaceWith(total);
   updateTotal();
   total.focus();
 }
+
+const ownersOf = (ballots) => ballots.map((ballot) => ballot.dataset.name || texts.ownBallot).join(", ");
 
 /** The total is green only once every ballot is cast, the holder's own too. */
 function updateTotal() {
@@ -326,11 +374,10 @@ function updateTotal() {
   const uncast = ballots.filter((ballot) => ballot.querySelector("form"));
   const hasFailed = cast.length + uncast.length < ballots.length;
   const sentences = [progressText(cast.length, ballots.length)];
-  if (hasFailed) sentences.push(texts.seeBelow);
-  if (uncast.length) {
-    const names = uncast.map((ballot) => ballot.dataset.name || texts.ownBallot);
-    sentences.push(texts.uncast.replace("{}", () => names.join(", ")));
-  }
+  const refused = ballots.filter((ballot) => ballot.querySelector(".cast.flaw"));
+  if (hasFailed && total.closest(".together")) sentences.push(texts.notCounted.replace("{}", () => ownersOf(refused)));
+  else if (hasFailed) sentences.push(texts.seeBelow);
+  if (uncast.length) sentences.push(texts.uncast.replace("{}", () => ownersOf(uncast)));
   total.textContent = sentences.join(" ");
   if (hasFailed) total.className = "total cast flaw";
   else total.className = uncast.length ? "total note warn" : "total cast done";

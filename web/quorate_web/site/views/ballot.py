@@ -314,13 +314,16 @@ async def cast(ctx: RequestContext) -> Response:
     return await receipt.respond_to_cast(ctx, session, saved)
 
 
-async def read_answers(ctx: RequestContext, name: str) -> FilledBallot:
-    """Read the form's answers for the election of this name."""
+async def read_answers(
+    ctx: RequestContext, name: str, fields: FormFields | None = None
+) -> FilledBallot:
+    """Read the form's answers for the election of this name, or those in `fields`."""
+    filled = ctx.filled if fields is None else fields
     details = await ctx.site.elections.get(ctx.client, name)
-    answers, errors = read_ballot(details.definition.questions, ctx.filled, details.withdrawn)
+    answers, errors = read_ballot(details.definition.questions, filled, details.withdrawn)
     if errors:  # The cached election may be outdated, and no error may rest on that.
         details = await ctx.site.elections.read(ctx.client, name)
-        answers, errors = read_ballot(details.definition.questions, ctx.filled, details.withdrawn)
+        answers, errors = read_ballot(details.definition.questions, filled, details.withdrawn)
     return FilledBallot(details, answers, errors)
 
 

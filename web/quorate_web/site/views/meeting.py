@@ -5,14 +5,15 @@ Rule 2. A ballot's request id derives from its form's id and its answers. A repe
         once, and a changed one is never reported as counted in place of the first.
 Rule 3. There is no review page, so a form without an answer is refused. A blank must be chosen.
 Rule 4. An annulled vote can open again with other words. A form counts only for its own opening.
-Rule 5. One form can cast the same answers for several cards. Each is a ballot of its own, with its
-        own request id, so repeating the form casts only those that are missing.
+Rule 5. One form can cast for several cards: the same answers, or those of each. Each is a ballot of
+        its own, with its own request id, so repeating the form casts only those that are missing.
 """
 
 import asyncio
 import json
 import re
 from base64 import b64encode
+from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
@@ -59,7 +60,9 @@ from quorate_web.site.views.meeting_request import (
 )
 from quorate_web.site.views.meeting_stream import events
 
+_CAST_EACH_PATH = "/meeting/cast-each"
 _ROLL_NUMBER = re.compile(r"[0-9]{1,16}")
+_QUESTION_FIELD = re.compile(r"q[0-9]+")
 _NOT_A_MEMBER = lazy("This meeting is for other members")
 _NO_ANSWER = lazy("Choose your answer first.")
 _ALSO_BLANK = lazy("You gave an answer and also chose blank. Remove one of them.")
@@ -81,6 +84,7 @@ _CAST_TEXTS = {
 _SOME_UNCONFIRMED = lazy(
     "Not every ballot is confirmed. Send the remaining ones again: none can count twice."
 )
+_NONE_CAST = lazy("No ballot was cast. Correct the marked answers, and send them again.")
 _REOPENED = lazy("The vote was opened anew, so this ballot does not count. Read it and vote again.")
 _REFUSED = lazy("The ballot was refused, and does not count. Tell the chair.")
 _CHECK_IN_TEXTS = {
@@ -92,6 +96,7 @@ _CHECK_IN_TEXTS = {
 
 _CastResult = SavedBallot | CastBallotOutcome | None
 """A ballot is counted or refused. None means that this is unknown."""
+_ReadBallot = tuple[list[Answer], list[AnswerError]]
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -105,6 +110,8 @@ class MemberMeetingPage(NowPanel):
     form_id: str
     filled: FormFields = field(repr=False)
     errors: Sequence[AnswerError]
+    errors_by_card: Mapping[int, Sequence[AnswerError]]
+    """The errors in the form that has answers for each ballot."""
     notice: Text | None
     receipt: Mapping[str, str] | None
     # The layout's links lead to the page itself, also in the answer to a form.
@@ -125,13 +132,14 @@ async def meeting_page(ctx: RequestContext, session: Session) -> Response:
     return await _show(ctx, session)
 
 
-async def _show(
+async def _show(  # noqa: PLR0913 - the errors of two kinds of form
     ctx: RequestContext,
     session: Session,
     status: int = 200,
     *,
     notice: Text | None = None,
     errors: Sequence[AnswerError] = (),
+    errors_by_card: Mapping[int, Sequence[AnswerError]] | None = None,
 ) -> Response:
     member = await find_member(ctx, session)
     if member.mine.needs_other_code:
@@ -147,6 +155,7 @@ async def _show(
         form_id=(form_id(ctx) or new_request_id()).hex(),
         filled=ctx.filled,
         errors=errors,
+        errors_by_card=errors_by_card or {},
         notice=notice,
         receipt=_last_receipt(ctx, session),
         asked_for={"name": meeting_name(ctx)},
@@ -210,25 +219,83 @@ def _localize(ctx: RequestContext, text: Text) -> str:
 @member_view
 async def cast(ctx: RequestContext, session: Session) -> Response:
     """Cast the same answers for each `card`: 0 is the member's own ballot, any other a proxy."""
-    name = ctx.form.value("vote")
-    form_key = form_id(ctx)
-    cards = list(dict.fromkeys(_roll_number(card) for card in ctx.form.values("card")))
-    if form_key is None or not 0 < len(cards) <= 1 + MAX_PROXIES_HELD:
-        raise HTTPException(400)
-    try:
-        if not await _is_same_opening(ctx, name):
-            return await _refuse(ctx, session, "QUESTION_CHANGED", _REOPENED)
-        answers, errors = await _read_vote(ctx, name)
-    except NotFound:  # annulled before its first ballot
-        return await _refuse(ctx, session, "ELECTION_NOT_FOUND", _CAST_TEXTS["ELECTION_ANNULLED"])
-    except (NotDone, Unknown):
-        return _show_unknown(ctx)
+    cards = _read_cards(ctx, "card")
+    ballots = await _read_ballots(ctx, session, {cards[0]: ctx.filled})
+    if isinstance(ballots, Response):
+        return ballots
+    answers, errors = ballots[cards[0]]
     if errors and wants_json(ctx):
         return await _refuse(ctx, session, "INVALID_ANSWER", errors[0].message)
     if errors:
         return await _show(ctx, session, 422, errors=errors)
+    results = await _cast_ballots(ctx, session, dict.fromkeys(cards, answers))
+    return await _report(ctx, session, results)
+
+
+@member_view
+async def cast_each(ctx: RequestContext, session: Session) -> Response:
+    """Cast its own answers for each of the `cards`. One without any answer stays uncast."""
+    forms = {card: _fields_of_card(ctx.filled, card) for card in _read_cards(ctx, "cards")}
+    answered = {card: fields for card, fields in forms.items() if _has_answer(fields)}
+    ballots = await _read_ballots(ctx, session, answered or forms)
+    if isinstance(ballots, Response):
+        return ballots
+    errors_by_card = {card: errors for card, (_, errors) in ballots.items() if errors}
+    if errors_by_card and wants_json(ctx):
+        return await _refuse(ctx, session, "INVALID_ANSWER", _NONE_CAST)
+    if errors_by_card:
+        return await _show(ctx, session, 422, notice=_NONE_CAST, errors_by_card=errors_by_card)
+    answers_by_card = {card: answers for card, (answers, _) in ballots.items()}
+    results = await _cast_ballots(ctx, session, answers_by_card)
+    unanswered = [card for card in forms if card not in answered]
+    return await _report(ctx, session, results, unanswered)
+
+
+def _read_cards(ctx: RequestContext, field_name: str) -> list[int]:
+    cards = list(dict.fromkeys(_roll_number(card) for card in ctx.form.values(field_name)))
+    if form_id(ctx) is None or not 0 < len(cards) <= 1 + MAX_PROXIES_HELD:
+        raise HTTPException(400)
+    return cards
+
+
+def _fields_of_card(fields: FormFields, card: int) -> FormFields:
+    """Return one ballot's fields, under the names that they have in a form of its own."""
+    prefix = f"c{card}-"
+    return {
+        name.removeprefix(prefix): values
+        for name, values in fields.items()
+        if name.startswith(prefix)
+    }
+
+
+def _has_answer(fields: FormFields) -> bool:
+    """Return whether anything is ticked or typed. A tick for blank has no value."""
+    return any(any(values) or _QUESTION_FIELD.fullmatch(name) for name, values in fields.items())
+
+
+async def _read_ballots(
+    ctx: RequestContext, session: Session, forms: Mapping[int, FormFields]
+) -> dict[int, _ReadBallot] | Response:
+    """Return each card's answers or errors, or else the response that refuses the whole form."""
+    name = ctx.form.value("vote")
+    try:
+        if not await _is_same_opening(ctx, name):
+            return await _refuse(ctx, session, "QUESTION_CHANGED", _REOPENED)
+        return {card: await _read_vote(ctx, name, fields) for card, fields in forms.items()}
+    except NotFound:  # annulled before its first ballot
+        return await _refuse(ctx, session, "ELECTION_NOT_FOUND", _CAST_TEXTS["ELECTION_ANNULLED"])
+    except (NotDone, Unknown):
+        return _show_unknown(ctx)
+
+
+async def _cast_ballots(
+    ctx: RequestContext, session: Session, answers_by_card: Mapping[int, Sequence[Answer]]
+) -> dict[int, _CastResult]:
+    name = ctx.form.value("vote")
+    form_key = form_id(ctx) or b""  # `_read_cards` has checked it
 
     async def cast_card(card: int) -> _CastResult:
+        answers = answers_by_card[card]
         content = json.dumps([name, card, answers]).encode()
         ballot_id = sha256(form_key + content).digest()[:ID_BYTES]  # rule 2
         try:
@@ -242,31 +309,73 @@ async def cast(ctx: RequestContext, session: Session) -> Response:
         saved = SavedBallot(name, card_name(card) if card else session.voter, ballot_id)
         return replace(saved, cluster_time=result.receipt.cluster_time.ToJsonString())
 
-    results = await asyncio.gather(*map(cast_card, cards))
-    return await _report(ctx, session, results)
+    results = await asyncio.gather(*map(cast_card, answers_by_card))
+    return dict(zip(answers_by_card, results, strict=True))
 
 
 async def _report(
-    ctx: RequestContext, session: Session, results: Sequence[_CastResult]
+    ctx: RequestContext,
+    session: Session,
+    results: Mapping[int, _CastResult],
+    unanswered: Sequence[int] = (),
 ) -> Response:
     """Answer for all of a form's ballots. It confirms them only if every one is counted."""
-    if CastBallotOutcome.INVALID_TOKEN in results:
+    if CastBallotOutcome.INVALID_TOKEN in results.values():
         raise Unauthenticated("the login has ended")
-    counted = [result for result in results if isinstance(result, SavedBallot)]
-    if None in results:
-        if counted and not wants_json(ctx):
-            with suppress(NotDone, Unknown):
-                return await _show(ctx, session, 503, notice=_SOME_UNCONFIRMED)
+    counted = [result for result in results.values() if isinstance(result, SavedBallot)]
+    refusals = [result for result in results.values() if isinstance(result, CastBallotOutcome)]
+    is_unsure = None in results.values()
+    is_partly_cast = 0 < len(counted) < len(results) + len(unanswered)
+    if is_partly_cast and not wants_json(ctx):
+        with suppress(NotDone, Unknown):
+            notice = await _describe_each(ctx, session, results, unanswered)
+            return await _show(ctx, session, 503 if is_unsure else 409, notice=notice)
+    if is_unsure:
         return _show_unknown(ctx)
-    for result in results:
-        if isinstance(result, CastBallotOutcome):
-            return await _refuse(ctx, session, result.name, _CAST_TEXTS.get(result.name, _REFUSED))
+    if refusals:
+        outcome = refusals[0].name
+        return await _refuse(ctx, session, outcome, _CAST_TEXTS.get(outcome, _REFUSED))
+    if unanswered:
+        return await _refuse(ctx, session, "INVALID_ANSWER", _NO_ANSWER)
     return _confirm(ctx, session, counted[0])
+
+
+async def _describe_each(
+    ctx: RequestContext,
+    session: Session,
+    results: Mapping[int, _CastResult],
+    unanswered: Sequence[int],
+) -> Text:
+    """Name the ballots that were cast, and the others with the reason. A closed vote lists none."""
+    member = await find_member(ctx, session)
+    names = {ballot.card: ballot.display_name for ballot in member.mine.ballots}
+    names[0] = _localize(ctx, lazy("Your own ballot"))
+
+    def listed(cards: Sequence[int]) -> str:
+        return ", ".join(names.get(card, str(card)) for card in cards)
+
+    counted = [card for card, result in results.items() if isinstance(result, SavedBallot)]
+    unsure = [card for card, result in results.items() if result is None]
+    refused = defaultdict[str, list[int]](list)
+    for card, result in results.items():
+        if isinstance(result, CastBallotOutcome):
+            refused[result.name].append(card)
+
+    sentences: list[Text] = [lazy("Counted: %(names)s.", names=listed(counted))]
+    for outcome, cards in refused.items():
+        sentences.append(lazy("Not counted: %(names)s.", names=listed(cards)))
+        sentences.append(_CAST_TEXTS.get(outcome, _REFUSED))
+    if unsure:
+        sentences.append(_SOME_UNCONFIRMED)
+    if unsure or unanswered:
+        sentences.append(lazy("Still to cast: %(names)s", names=listed([*unsure, *unanswered])))
+    return Text(" ".join(_localize(ctx, sentence) for sentence in sentences), {})
 
 
 def _show_unknown(ctx: RequestContext) -> Response:
     again = {field: values for field, values in ctx.filled.items() if field != "session"}
-    return ctx.show_message(*messages.UNKNOWN, status=503, again=again, action="/meeting/cast")
+    action = _CAST_EACH_PATH if "cards" in again else "/meeting/cast"
+    return ctx.show_message(*messages.UNKNOWN, status=503, again=again, action=action)
 
 
 async def _is_same_opening(ctx: RequestContext, name: str) -> bool:
@@ -281,14 +390,14 @@ async def _is_same_opening(ctx: RequestContext, name: str) -> bool:
     return fresh.election.definition_hash.hex() == opening
 
 
-async def _read_vote(ctx: RequestContext, name: str) -> tuple[list[Answer], list[AnswerError]]:
+async def _read_vote(ctx: RequestContext, name: str, fields: FormFields) -> _ReadBallot:
     """Return the form's answers as they are cast, or else their errors."""
-    election, answers, errors = await read_answers(ctx, name)
+    election, answers, errors = await read_answers(ctx, name, fields)
     invalid = {error.question for error in errors}
     for index, answer in enumerate(answers):
         if index in invalid:
             continue
-        chose_blank = "" in ctx.form.values(f"q{index}")
+        chose_blank = "" in fields.get(f"q{index}", ())
         if answer and chose_blank:
             errors.append(AnswerError(index, _ALSO_BLANK))
         elif not answer and not chose_blank:
@@ -328,4 +437,5 @@ ROUTES = [
     Route("/meeting/cast", cast, methods=["POST"]),
     # Programs take each form for the address above as one ballot.
     Route("/meeting/cast-all", cast, methods=["POST"]),
+    Route(_CAST_EACH_PATH, cast_each, methods=["POST"]),
 ]
