@@ -75,6 +75,11 @@ NEEDS_FORMAT_9 = (
     "this needs data format 9, which the cluster enables once every node runs version 0.7 or "
     "newer and none holds the upgrade; finish the upgrade and try again"
 )
+ELECTS_PEOPLE_NEEDS_FORMAT_9 = (
+    'to say whether winners are "elected" or "chosen" needs data format 9, which the cluster '
+    "enables once every node runs version 0.7 or newer and none holds the upgrade; finish the "
+    "upgrade, or leave the word to the question's wording (no elects_people in a file)"
+)
 WRITE_INS_NEED_FORMAT_9 = (
     "write-ins with cumulative votes or without a listed candidate need data format 9, which the "
     "cluster enables once every node runs version 0.7 or newer and none holds the upgrade; finish "

@@ -36,7 +36,10 @@ MAX_LIST_SEATS = 1000
 BYLAWS_VERSION = 4
 """The version with cumulative votes, a limit on yes votes and write-ins. It needs data format 8."""
 WRITE_INS_VERSION = 5
-"""The version with write-ins for cumulative votes, or without a candidate. It needs format 9."""
+"""The version with `elects_people`, and with write-ins for cumulative votes or without a candidate.
+
+It needs data format 9.
+"""
 MAX_WRITE_INS = 20
 """The most names that one answer may write in."""
 MAX_ELECTION_WRITE_INS = 100
@@ -108,6 +111,8 @@ class Question:
         max_yes: for `yes-no-abstain/1`, the most yes votes in one answer. 0 means no limit.
         write_ins: voters may write in names. Each counts towards `min` and `max` like a choice.
             `choices` may then be empty.
+        elects_people: the winners are "elected", or else "chosen". None follows the wording; see
+            `people.py`.
     """
 
     id: str
@@ -141,6 +146,7 @@ class Question:
     max_per_candidate: int = 0
     max_yes: int = 0
     write_ins: bool = False
+    elects_people: bool | None = None
 
     @property
     def rule(self) -> str:
@@ -187,6 +193,8 @@ class Question:
         Version 1 has what release 0.2 has, version 2 what 0.3 has, version 3 what 0.5 has,
         version 4 what 0.6 has, and version 5 the rest.
         """
+        if self.elects_people is not None:
+            return WRITE_INS_VERSION
         if self.write_ins and (self.counting_method.cumulative or not self.candidates):
             return WRITE_INS_VERSION
         if self.counting_method.since_version == BYLAWS_VERSION or self.max_yes or self.write_ins:
@@ -277,6 +285,7 @@ class Question:
             ),
             "max_yes": (self.max_yes, 0),
             "write_ins": (self.write_ins, False),
+            "elects_people": (self.elects_people, None),
         }
         changed = {name: value for name, (value, default) in optional.items() if value != default}
         return fields | changed
@@ -340,7 +349,7 @@ class Question:
             majority=_read_majority(fields, method),
             casting_vote=read_flag(fields, "casting_vote"),
             runoff=_read_runoff(fields),
-            weighted=read_flag(fields, "weighted") if "weighted" in fields else None,
+            weighted=_read_optional_flag(fields, "weighted"),
             none_of_the_above=none_of_the_above,
             default_option=default_option,
             ratios=_read_ratios(fields, [name for name in choices if name != default_option]),
@@ -357,6 +366,7 @@ class Question:
             max_per_candidate=0 if per_candidate == votes else per_candidate,
             max_yes=_read_max_yes(fields),
             write_ins=write_ins,
+            elects_people=_read_optional_flag(fields, "elects_people"),
         )
         _check_consistent(question)
         _check_yes_or_no(question)
@@ -429,6 +439,10 @@ def _read_none_of_the_above(fields: Fields) -> str:
     if isinstance(value, bool):
         return NONE_OF_THE_ABOVE if value else ""
     return read_text(fields, "none_of_the_above", MAX_NAME_BYTES)
+
+
+def _read_optional_flag(fields: Fields, name: str) -> bool | None:
+    return read_flag(fields, name) if name in fields else None
 
 
 def _read_runoff(fields: Fields) -> int:

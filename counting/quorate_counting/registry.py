@@ -21,7 +21,7 @@ MEEK_UNIT = 1_000_000_000
 """The amount that stands for one vote under Meek's rules, which have nine decimals."""
 
 # The values of `CountingMethod.options` that several methods share.
-_FOR_PEOPLE = frozenset({"none_of_the_above", "shuffle"})
+_FOR_PEOPLE = frozenset({"elects_people", "none_of_the_above", "shuffle"})
 _BY_CROSSES = _FOR_PEOPLE | {"majority", "runoff", "write_ins"}
 _FOR_LISTS = frozenset({"list_sizes", "shuffle", "threshold"})
 
@@ -181,7 +181,7 @@ _ALL = (
         kind="scoring",
         counter="yes_or_no",
         since_version=2,
-        options=frozenset({"majority", "max_yes", "shuffle"}),
+        options=frozenset({"elects_people", "majority", "max_yes", "shuffle"}),
         yes_or_no=True,
         scale="grades",
         title=_("yes, no or abstain for each candidate"),

@@ -212,7 +212,7 @@ def test_the_chair_needs_two_clicks_a_vote(desk, client, letters) -> None:
     assert client.get_meeting("summer").current.draft.questions[0].choices == ("Ann", "Ben")
     assert "no result yet" in desk.press("End the meeting", {"sure": "yes"})
     hall.vote(1, 1, 0)
-    close(desk, "summer", "Chosen: Ben")
+    close(desk, "summer", "Ben is elected")
     desk.press("End the meeting", {"sure": "yes"})
     minutes = desk.browser.get(desk.page.links["Show the minutes"]).text
     for words in ("The microphone was off.", "casting vote", "Member 06", "Run-off: Chair?"):
@@ -253,7 +253,7 @@ def test_a_second_officer_takes_over(desk, client, letters, folder, tmp_path) ->
         hall.vote(1, first=2)
         close(second, "autumn", "The result waits for the chair")
         assert "does not have the key" in second.text
-        eventually(lambda: "Chosen: Ben" in desk.open("/meeting?name=autumn"), "it is counted")
+        eventually(lambda: "Ben is elected" in desk.open("/meeting?name=autumn"), "it is counted")
 
 
 def test_member_takes_part_again_once_a_wrong_group_is_corrected(desk, client, letters) -> None:

@@ -115,5 +115,5 @@ def test_a_tie_by_heads_goes_to_a_run_off_and_has_no_turnout_by_weight(club):
 
     desk.press("Open the run-off")
     assert client.get_meeting("tie").current.draft.questions[0].choices == ("Ann", "Ben")
-    club.vote("tie", (0, 1, 1), "Chosen: Ben.")
+    club.vote("tie", (0, 1, 1), "Ben is elected.")
     desk.press("End the meeting", {"sure": "yes"})

@@ -14,6 +14,7 @@ from quorate_client.api.clock import has_ended_early
 from quorate_client.validation import from_microseconds
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES, MEMBERS, Definition
 from quorate_counting.details import ChoiceDetails
+from quorate_counting.people import elects_people
 from quorate_counting.publishing.rule_wording import (
     describe_reading,
     describe_rules,
@@ -151,7 +152,8 @@ def _instructions(question: Question) -> str:
         if question.counting_method.lists or question.seats > len(question.candidates):
             parts.append(f"{question.seats} seats")
         else:
-            parts.append(f"{question.seats} are elected")
+            word = "elected" if elects_people(question) else "chosen"
+            parts.append(f"{question.seats} are {word}")
     if question.counting_method is not PLURALITY:
         parts.append(question.method)
     if question.write_ins:
@@ -233,7 +235,8 @@ def sealed_definition_lines(definition: SealedDefinition, *, frozen: bool = True
     else:
         yield from _trustee_lines(names)
     yield from _wait_lines(definition.wait_board_s, definition.wait_last_s, definition.complaints_s)
-    if definition.strict_review and definition.complaints_s:
+    has_write_ins = any(question.write_ins for question in definition.questions)
+    if has_write_ins and definition.strict_review and definition.complaints_s:
         yield "           a review of write-ins starts the time for complaints again"
     yield from _rare_weight_lines(definition.small, definition.min_cast)
     if definition.page:

@@ -38,7 +38,12 @@ from quorate_client.models import (
 )
 from quorate_client.transport.call import Call, Method
 from quorate_client.validation import MAX_PAGE_SIZE
-from quorate_common.data_format import WRITE_INS_NEED_FORMAT_9, DataFormat, upgrade_advice
+from quorate_common.data_format import (
+    ELECTS_PEOPLE_NEEDS_FORMAT_9,
+    WRITE_INS_NEED_FORMAT_9,
+    DataFormat,
+    upgrade_advice,
+)
 from quorate_common.messages import Message
 from quorate_counting.definition import Definition, DefinitionError
 from quorate_counting.questions import Question, needs_format_8, needs_format_9
@@ -544,7 +549,9 @@ class AdminApi(StatusApi):
 
     async def _check_format_for(self, questions: Sequence[Question]) -> None:
         """Raise NotDone if the questions need data format 8 or 9, and the cluster lacks it."""
-        if needs_format_9(questions):
+        if any(question.elects_people is not None for question in questions):
+            await self._check_format(DataFormat.V9, ELECTS_PEOPLE_NEEDS_FORMAT_9)
+        elif needs_format_9(questions):
             await self._check_format(DataFormat.V9, WRITE_INS_NEED_FORMAT_9)
         elif needs_format_8(questions):
             await self._check_format(DataFormat.V8)

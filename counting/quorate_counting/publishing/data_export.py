@@ -143,7 +143,7 @@ def _reword_for_programs(fingerprint_note: str) -> str:
 
 
 def _build_wording(publication: Publication, question: Question, result: Result) -> CountWording:
-    """Return the wording for programs: with plain names, and "is elected" for people."""
+    """Return the wording for programs, with plain names."""
     return wording(publication, question, result, name=str, neutral=False)
 
 

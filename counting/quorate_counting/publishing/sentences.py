@@ -10,6 +10,7 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 
+from quorate_counting.people import elects_people, listed_question
 from quorate_counting.questions import (
     MOTION_CHOICES,
     NO,
@@ -21,7 +22,6 @@ from quorate_counting.questions import (
 from quorate_counting.registry import RoundStep
 from quorate_counting.result import Result, Round, Tie
 from quorate_counting.shares import WeightUnit
-from quorate_counting.vocabulary import Words
 
 Translate = Callable[[str], str]
 
@@ -44,12 +44,8 @@ _NOTHING_DECIDED = {
 }
 _MAX_TIED_IN_HEADLINE = 3
 """An outcome names the choices in a tie only up to this number."""
-_REMARK = re.compile(r"[,(:]| [-\u2013] ")
-"""The start of a remark after a name, as in "Ann Lee (treasurer)"."""
 _CLAUSE_START = re.compile(r"^\s*;\s*")
 """The semicolon that joins a clause to an outcome. French has a space before it."""
-_ASKS_WHO = Words(r"(?:^|[.:?] )¿?<questions.who>\b")
-"""A sentence that begins with a word such as "Who", from `questions.who` in `vocabulary/`."""
 _BUILT_IN_NAMES = (_("Yes"), _("No"), _("Abstain"), _("None of the above"))
 """The names that a definition has by default, listed here for the translation catalogues."""
 
@@ -70,34 +66,6 @@ def display_names(question: Question, gettext: Translate) -> list[str]:
     if question.none_of_the_above == NONE_OF_THE_ABOVE:
         built_in = (NONE_OF_THE_ABOVE,)
     return [gettext(name) if name in built_in else name for name in question.choices]
-
-
-def offers_things(question: Question) -> bool:
-    """Return whether half of the choices are plainly not people, such as "The lake" or "14 March".
-
-    Things are "chosen", and people "elected". No field of a question says which it offers. But a
-    person's name rarely begins with a digit, or begins with a capital and ends with a word in lower
-    case. A remark after a comma, a bracket or a dash does not count.
-    """
-    if question.counting_method.lists:
-        return False
-    names = [question.choices[choice] for choice in question.candidates]
-    things = [name for name in names if _looks_like_thing(name)]
-    return bool(names) and 2 * len(things) >= len(names)
-
-
-def _looks_like_thing(name: str) -> bool:
-    without_remark = _REMARK.split(name)[0]
-    words = without_remark.split()
-    if not words:
-        return True
-    first_initial = words[0][0]
-    last_initial = words[-1][0]
-    return first_initial.isdigit() or (first_initial.isupper() and last_initial.islower())
-
-
-def _asks_who(question: Question) -> bool:
-    return any(map(_ASKS_WHO.search, question.text.splitlines()))
 
 
 def capitalized(text: str) -> str:
@@ -184,9 +152,7 @@ class CountWording:
         decimals: the number of decimals in the weights. Only an imported ballot file has any.
         gettext: translates a text.
         name: formats a grade for display, in the way that the caller has formatted `names`.
-        neutral: for pages and mail. The outcome says "chosen", which suits people and things
-            alike, unless the question asks who. Without `neutral` it says "is elected", unless the
-            choices look like things, because programs may rely on those words.
+        neutral: for pages and mail, which have notes that the texts for programs lack.
         weighted: the question is counted by weight.
         weight_unit: the definition's `weight_unit`. With one, weighted figures are shares.
         paper: some ballots were on paper, so void answers may be spoilt ones.
@@ -217,10 +183,7 @@ class CountWording:
         is_built_in = question.grades == YES_NO_GRADES
         self.grades = [name(gettext(grade) if is_built_in else grade) for grade in question.grades]
         self._decimals = decimals
-        if neutral:
-            self._says_chosen = not (_asks_who(question) or question.counting_method.lists)
-        else:
-            self._says_chosen = offers_things(question)
+        self._says_chosen = not elects_people(listed_question(question, result))
         round_title, round_in_sentence = question.counting_method.round_names
         self._round_title = gettext(round_title)
         self._round_in_sentence = gettext(round_in_sentence)

@@ -43,6 +43,7 @@ _SYNONYMS = {
     "casting_vote": ("chair", "chair_decides", "tie_break"),
     "choices": ("answers", "candidates", "options"),
     "close_when_all_voted": ("all_voted", "auto_close", "close_early"),
+    "elects_people": ("chosen", "elected", "elects", "people"),
     "ends": ("close", "closes", "closing", "deadline", "end_date", "until"),
     "groups": ("electorate", "voters"),
     "latecomers": ("additions", "admit", "late"),

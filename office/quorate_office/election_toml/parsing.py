@@ -6,6 +6,7 @@ validates. Every error is traced back to its `place` in the file, so that it can
 
 import re
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from datetime import date, datetime, timedelta
 from difflib import get_close_matches
 from pathlib import Path
@@ -21,6 +22,7 @@ from quorate_common.files.parsing import ParseError, decode_text, parse_toml
 from quorate_common.messages import Message, message_of
 from quorate_counting.answer_words import answers_field, check_answer_order, unsure
 from quorate_counting.definition import MAX_PAPER_S, Definition, DefinitionError
+from quorate_counting.people import without_needless_statement
 from quorate_counting.questions import Question, QuestionError
 from quorate_office.election_toml.details import AttachmentCollector
 from quorate_office.election_toml.errors import ElectionFileError, FieldPath, Table, describe_error
@@ -152,6 +154,8 @@ def _parse_election(table: Table, folder: Path | None) -> WrittenElection:
     fields["groups"] = sorted(groups, key=str)
 
     definition = _validate(fields, table)
+    stored_questions = tuple(map(without_needless_statement, definition.questions))
+    definition = replace(definition, questions=stored_questions)
     _check_roll_settings(table, definition)
     _check_texts([definition.title], ("title",))
     for index, question in enumerate(definition.questions):

@@ -49,6 +49,7 @@ _FLAGS = (
     "no_opinion",
     "shuffle",
     "write_ins",
+    "elects_people",
 )
 _NUMBERS = (
     "seats",

@@ -141,7 +141,13 @@ def plan_runoff(  # noqa: PLR0913 - what an officer may choose
     sealed = client.get_sealed_election(first, e=election_hash) if election_hash else None
     name = name or runoff.default_name(first, language, is_sealed=bool(election_hash))
     planned = runoff.plan_runoff(
-        publication, name=name, ends=ends, title=title, sealed=sealed, language=language
+        publication,
+        name=name,
+        ends=ends,
+        title=title,
+        sealed=sealed,
+        language=language,
+        data_format=client.get_roll_head().data_format,
     )
     if planned.definition.named_voters:
         planned = replace(planned, voters=require_election_voters(client, first))

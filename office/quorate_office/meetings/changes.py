@@ -23,6 +23,7 @@ from quorate_client import (
 )
 from quorate_client.errors import local_error
 from quorate_common.data_format import (
+    ELECTS_PEOPLE_NEEDS_FORMAT_9,
     NEEDS_FORMAT_6,
     NEEDS_FORMAT_7,
     NEEDS_FORMAT_8,
@@ -197,8 +198,10 @@ def _check_votes(client: Client, known: Meeting | None, changed: Mapping[str, Vo
     has_item_without_vote = not all(draft.questions for draft in changed.values())
     if has_item_without_vote and client.get_roll_head().data_format < DataFormat.V7:
         raise NotDone(NEEDS_FORMAT_7)
-    has_newest_question = any(needs_format_9(draft.questions) for draft in changed.values())
-    if has_newest_question and client.get_roll_head().data_format < DataFormat.V9:
+    questions = [question for draft in changed.values() for question in draft.questions]
+    if needs_format_9(questions) and client.get_roll_head().data_format < DataFormat.V9:
+        if any(question.elects_people is not None for question in questions):
+            raise NotDone(ELECTS_PEOPLE_NEEDS_FORMAT_9)
         raise NotDone(WRITE_INS_NEED_FORMAT_9)
     has_newer_question = any(needs_format_8(draft.questions) for draft in changed.values())
     if has_newer_question and client.get_roll_head().data_format < DataFormat.V8:

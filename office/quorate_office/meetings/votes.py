@@ -23,7 +23,6 @@ from quorate_client import (
 )
 from quorate_client.errors import local_error
 from quorate_common.messages import Message
-from quorate_counting.decision import runoff_candidates, runoff_question
 from quorate_counting.display import quoted
 from quorate_counting.publishing.sentences import Translate, untranslated
 from quorate_counting.questions import Question
@@ -32,7 +31,7 @@ from quorate_counting.write_ins import with_new_names
 from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.elections import manage
 from quorate_office.elections.closing import Doubt, doubt_about_closing
-from quorate_office.elections.runoff import require_runoff
+from quorate_office.elections.runoff import require_runoff, runoff_questions
 from quorate_office.lan import require_https
 from quorate_office.meetings import exclusions
 from quorate_office.meetings.codes import follow_members
@@ -299,11 +298,11 @@ def open_runoff(  # noqa: PLR0913 - as `open_vote`
     if publication is None:
         raise local_error(f"{original.name}: nothing is counted yet", code="vote-uncounted")
     require_runoff(publication)
-    questions = tuple(
-        runoff_question(with_new_names(question, result), result)
+    counted = [
+        (with_new_names(question, result), result)
         for question, result in zip(original.draft.questions, publication.results, strict=True)
-        if runoff_candidates(with_new_names(question, result), result)
-    )
+    ]
+    questions = runoff_questions(counted, client.get_roll_head().data_format)
     title = gettext("Run-off: %(title)s") % {"title": title_for(original.draft.title)}
     draft = replace(original.draft, title=title, questions=questions)
     name = add_after(client, current, original, runoff_name(original.name), draft)

@@ -95,7 +95,7 @@ WEIGHTS_VERSION = 4
 BYLAWS_VERSION = 5
 """The version with cumulative votes, a limit on yes votes and write-ins."""
 REVIEW_VERSION = 6
-"""The version with `strict_review`, and with write-ins for cumulative votes or without a candidate.
+"""The version with `strict_review`, and with the questions that need data format 9.
 
 Only an election with write-ins has it.
 """

@@ -134,20 +134,34 @@ def test_an_outcome_reported_as_safe_survives_any_change_of_the_disputed_ballots
         assert (rightful.decision, set(rightful.elected)) == (result.decision, set(result.elected))
 
 
+ELECTED = "{} is elected."
+CHOSEN = "Chosen: {}."
+
+
 @pytest.mark.parametrize(
-    ("text", "choices", "on_page", "in_terminal"),
+    ("text", "choices", "stated", "headline"),
     [
-        ("Where to?", ["The lake", "The hills", "Paris"], "Chosen: {}.", "Chosen: {}."),
-        ("When?", ["14 March", "2 May"], "Chosen: {}.", "Chosen: {}."),
-        ("Food for those who stay", ["Pizza", "Soup"], "Chosen: {}.", "{} is elected."),
-        ("Chair", ["Ann Ash, treasurer", "Ben (as before)"], "Chosen: {}.", "{} is elected."),
-        ("Chair: who shall it be?", ["Eva de la Torre", "Ben"], "{} is elected.", "{} is elected."),
+        ("Where to?", ["The lake", "The hills", "Paris"], {}, CHOSEN),
+        ("When?", ["14 March", "2 May"], {}, CHOSEN),
+        ("Wann?", ["14. März", "2. Mai"], {}, CHOSEN),
+        ("Un nouveau toit ?", ["Oui", "Non"], {}, CHOSEN),
+        ("Food for those who stay", ["Pizza", "Soup"], {"elects_people": False}, CHOSEN),
+        ("Who shall cater?", ["Luigi", "Greens"], {"elects_people": False}, CHOSEN),
+        ("Board", ["Team blue", "Team red"], {"elects_people": True}, ELECTED),
+        ("Chair", ["Ann Ash, treasurer", "Ben (as before)"], {}, ELECTED),
+        ("Chair: who shall it be?", ["Eva de la torre", "Ben bold"], {}, ELECTED),
+        ("Election of two directors", ["Maria Lopez", "James Carter"], {}, ELECTED),
+        ("President", ["Ann Lee", "Leave the seat empty"], {}, ELECTED),
+        ("Vorsitz", ["1. Anna Lang", "2. Bruno Keller"], {}, ELECTED),
+        ("会長", ["佐藤", "鈴木"], {}, ELECTED),
     ],
 )
-def test_a_page_says_elected_only_if_the_question_asks_who(text, choices, on_page, in_terminal):
-    example = counted("plurality", {"0": 3}, text=text, choices=choices, quorum={"at_least": 1})
+def test_page_and_terminal_say_elected_or_chosen_by_one_rule(text, choices, stated, headline):
+    example = counted(
+        "plurality", {"0": 3}, text=text, choices=choices, quorum={"at_least": 1}, **stated
+    )
     [section] = sections(published(example), name=str)
-    assert section.verdict.headline == on_page.format(choices[0])
-    assert section.chart.rows[0].marks[0] in on_page.lower()
+    assert section.verdict.headline == headline.format(choices[0])
+    assert section.chart.rows[0].marks[0] in headline.lower()
     assert section.verdict.reasons == ("The quorum was 1 voter; 3 voted.",)
-    assert verdict(CountWording(*example, choices)).headline == in_terminal.format(choices[0])
+    assert verdict(CountWording(*example, choices)).headline == headline.format(choices[0])

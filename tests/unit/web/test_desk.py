@@ -652,7 +652,7 @@ def test_an_ended_election_says_counting_and_then_its_result(
     cluster.results = Results(GetResultsOutcome.AVAILABLE, (), "", counted)
     assert desk.get(poll).json()["over"]
     page = desk.get("/election?name=lunch").text
-    assert re.search("<strong>Chosen</strong>.*?<bdi[^>]*>pie</bdi>", page, re.DOTALL)
+    assert re.search("<strong>Elected</strong>.*?<bdi[^>]*>pie</bdi>", page, re.DOTALL)
     assert 'href="/result?name=lunch"' in page
     assert "data-refresh" not in page
     assert 'href="/certificate?name=lunch"' in page

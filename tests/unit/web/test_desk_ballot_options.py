@@ -182,3 +182,19 @@ def test_cumulative_question_with_write_ins_and_no_candidate_survives_the_form()
     refilled = fields_of(written.name, written.definition, "UTC", written.sealed)
     assert written.definition.questions[0].choices == ()
     assert read_form(refilled)[0].definition.questions == written.definition.questions
+
+
+@pytest.mark.parametrize(
+    ("typed", "stored"),
+    [
+        ({"elects_people": "yes"}, None),
+        ({"elects_people": "no"}, False),
+        ({"elects_people": "yes", "text": "Board", "choices": "Team blue\nTeam red"}, True),
+        ({"elects_people": "no", "method": "dhondt"}, None),
+    ],
+)
+def test_winners_word_is_stored_only_against_the_suggestion_and_survives_a_copy(typed, stored):
+    [question] = read_questions([BOARD | typed])
+    [copy] = read_questions([question_fields(question, {})])
+    assert question.elects_people is stored
+    assert copy == question

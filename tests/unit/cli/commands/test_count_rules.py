@@ -40,7 +40,7 @@ OUTCOMES = {
     "lists --method sainte-lague --seats 7": "seats: Red 3, Green 2, Blue 2",
     "lists --method dhondt --seats 7 --threshold 24%": "Seats: Red 5, Green 2.",
     "lists --method dhondt --seats 7 --list-size Red=1": "Seats: Red 1, Green 3, Blue 3.",
-    "tie --method plurality --ties reverse-ballot-order": "No is elected",
+    "tie --method plurality --ties reverse-ballot-order": "chosen: No",
 }
 REFUSALS = {
     f"{MOTION} --majority 1/2": (2, 'say "more than 1/2" or "at least 1/2"'),

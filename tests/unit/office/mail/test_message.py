@@ -159,7 +159,8 @@ def test_every_kind_of_trustee_turn_has_a_mail_text(task, language):
 
 
 def test_result_mail_says_elected_only_if_the_question_is_about_people():
-    result = published(counted("plurality", {"0": 3}, text="Food", choices=["Pizza", "Soup"]))
+    food = {"text": "Food", "choices": ["Pizza", "Soup"], "elects_people": False}
+    result = published(counted("plurality", {"0": 3}, **food))
     composer = Composer(MAILING, Kind.RESULTS, Words(), "en", result)
     letter = Letter(10**11, "Ada", "members", 1, "", "")
     assert "Chosen: Pizza." in composer.compose(letter, "ada@example.org").text

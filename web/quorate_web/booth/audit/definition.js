@@ -34,6 +34,7 @@ const OPTIONS = {
   default_option: ({ method, none_of_the_above, seats }) => method === "schulze" && !seats && !none_of_the_above,
   details: ({ details }) =>
     details.size && [...details.values()].every((each) => Object.keys(each).length && !(each.statement && each.statement_file)),
+  elects_people: (question) => !isMotion(question) && !hasLists(question),
   grades: ({ grades, method }) =>
     areDistinct(grades) && (method === "yes-no-abstain" ? areInOrder(grades, [NO, ABSTAIN, YES]) : method === "majority-judgment"),
   heads_majority: ({ heads_majority }) => isReachable(heads_majority),

@@ -88,7 +88,7 @@ const fields = object(
     min: integer(1, 400),
     text: text(4000, 1),
   },
-  { ...OLDER, ...NEWER, heads_majority: majority, ...VERSION_4 },
+  { ...OLDER, ...NEWER, heads_majority: majority, ...VERSION_4, elects_people: flag },
 );
 
 /**
@@ -134,7 +134,8 @@ export const needsVersion3 = (question) =>
 export const needsVersion5 = (question) => isCumulative(question) || Object.keys(VERSION_4).some((field) => field in question);
 
 /** Return whether a question needs version 6 of the definition. @param {Question} question */
-export const needsVersion6 = (question) => Boolean(question.write_ins) && (isCumulative(question) || !candidatesOf(question).length);
+export const needsVersion6 = (question) =>
+  "elects_people" in question || (Boolean(question.write_ins) && (isCumulative(question) || !candidatesOf(question).length));
 
 /** Return how many names an answer may have written in. @param {Question} question */
 export const maxWriteIns = ({ max, seats = 1, write_ins }) => (write_ins ? Math.min(seats, max, MAX_WRITE_INS) : 0);

@@ -40,6 +40,7 @@ from quorate_web.desk.elections.election_form import (
     questions_in,
     read_form,
     with_proposed_complaints,
+    with_template_word,
     with_usual_access,
 )
 from quorate_web.desk.elections.home import list_elections
@@ -137,6 +138,8 @@ async def new(ctx: DeskContext) -> Response:
     if roll_head.data_format >= DataFormat.V6 and not is_repeat:
         members = sum(group_sizes.get(group, 0) for group in groups_in(filled))
         filled = with_usual_access(filled, members)
+    if roll_head.data_format >= DataFormat.V9 and not original:
+        filled = with_template_word(filled, ctx.query("template"))
     return await _show_form(ctx, filled)
 
 

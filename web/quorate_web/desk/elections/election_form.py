@@ -92,6 +92,7 @@ QUESTION_TEMPLATES: Mapping[str, Mapping[str, str]] = {
     "ranked": {"method": "irv", "seats": "1"},
 }
 """The fields that a new question starts with."""
+_PEOPLE_TEMPLATES = ("person", "board")
 _NOT_WHEN_SEALED = {
     "revote": lazy("In a secret ballot the first vote counts. Untick voting again."),
     "publish_by_hand": lazy(
@@ -144,6 +145,13 @@ def with_usual_access(filled: FormFields, members: int) -> FormFields:
         "latecomers": [str(default_latecomers(members))],
         "officers_see_voters": ["yes"],
     }
+
+
+def with_template_word(filled: FormFields, template: str) -> FormFields:
+    """Return a new form that says "elected" if its template is for people. That needs format 9."""
+    if template not in _PEOPLE_TEMPLATES:
+        return filled
+    return {**filled, "q0.elects_people": ["yes"]}
 
 
 def _new_question(template: str) -> Mapping[str, str]:

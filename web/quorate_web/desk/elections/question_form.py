@@ -10,6 +10,7 @@ from collections.abc import Mapping, Sequence
 from typing import cast
 
 from quorate_counting.answer_words import answers_field, named_answers, sure_meaning
+from quorate_counting.people import suggests_people
 from quorate_counting.questions import (
     MAX_CHOICES,
     MOTION_CHOICES,
@@ -31,6 +32,7 @@ CUMULATIVE_NUMBERS = ("votes", "max_per_candidate")
 NO_QUORUM = "0"
 _BASE_KEYS = {"quorum": "by", "majority": "of", "heads_majority": "of", "threshold": ""}
 """For each rule, the key of its table that says what the amount is a share of."""
+_OPTIONAL_FLAG = {None: "", True: "yes", False: "no"}
 _DETAILS = ("statement", "link", "photo")
 _DETAILS_FIELD = re.compile(r"c([0-9]{1,3})_([a-z]+)")
 
@@ -73,7 +75,15 @@ def question_table(prefix: str, fields: Fields) -> Table:
         table["quorum"] = False
     if weighted := fields.get("weighted"):
         table["weighted"] = weighted == "yes"
-    return table
+    return table | _winners_word(fields)
+
+
+def _winners_word(fields: Fields) -> Table:
+    """Convert "Elected" or "Chosen". The form hides that field if the method has no such word."""
+    stated = fields.get("elects_people")
+    if not stated or "elects_people" not in method_of(fields).options:
+        return {}
+    return {"elects_people": stated == "yes"}
 
 
 def _named_answers(fields: Fields) -> dict[str, str]:
@@ -321,7 +331,9 @@ def question_fields(question: Question, statements: Mapping[str, str]) -> dict[s
         "method": question.counting_method.short_name,
         "grades": "\n".join(question.grades) if "grades" in settings else "",
         "ties": question.ties,
-        "weighted": {None: "", True: "yes", False: "no"}[question.weighted],
+        "weighted": _OPTIONAL_FLAG[question.weighted],
+        "elects_people": _OPTIONAL_FLAG[question.elects_people],
+        "suggests_people": _OPTIONAL_FLAG[suggests_people(question)],
         "none_of_the_above": "yes" if none_name else "",
         "none_name": "" if none_name == NONE_OF_THE_ABOVE else none_name,
         "default_option": question.default_option,

@@ -5,6 +5,7 @@ from typing import NamedTuple
 
 from quorate_counting.definition import Definition
 from quorate_counting.display import isolated
+from quorate_counting.people import elects_people
 from quorate_counting.publishing.rule_wording import (
     describe_quorum,
     describe_reading,
@@ -66,6 +67,8 @@ def _describe_method(ctx: DeskContext, question: Question) -> list[str]:
     if method is not PLURALITY or not question.majority:
         sentences.append(f"{gettext(method.summary)}.")
     sentences.append(gettext("Seats: {}.").format(question.seats))
+    if not elects_people(question):
+        sentences.append(gettext("The result says “Chosen”, not “Elected”."))
     localizer = ctx.site.renderer.localizers[ctx.language]
     sentences += [localizer.render(instruction) for instruction in instructions(question)]
     if question.write_ins:  # a ballot shows that by its field, and the other limits in words

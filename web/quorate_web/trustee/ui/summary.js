@@ -37,7 +37,7 @@ function rules(definition) {
       say(threshold(definition) ? "summary.rebuild" : "summary.no-rebuild", { count: threshold(definition) }),
       say("summary.secrecy", { count: Math.floor(trustees.length / 2) + 1 }),
     ],
-    waits: [say("summary.waits-are", { first, last, complaints }), definition.version >= 6 && say("summary.review-restarts")],
+    waits: [say("summary.waits-are", { first, last, complaints }), definition.version >= 6 && definition.questions.some((question) => question.write_ins) && say("summary.review-restarts")],
     small: [
       say(definition.small === "withhold" ? "summary.withheld" : "summary.opened", { count: definition.min_cast }),
     ],
