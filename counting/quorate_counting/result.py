@@ -390,6 +390,25 @@ class Result:
             place += len(level)
         return 0
 
+    def tied_winners(self) -> list[tuple[int, ...]]:
+        """Return the groups of winners whom the count does not rank, the best group first.
+
+        `elected` has them in ballot order, which looks like a ranking.
+        """
+        winners_by_standing: dict[tuple[int, ...], list[int]] = {}
+        for winner in self.elected:
+            winners_by_standing.setdefault(self._standing(winner), []).append(winner)
+        return [tuple(winners) for winners in winners_by_standing.values() if len(winners) > 1]
+
+    def _standing(self, winner: int) -> tuple[int, ...]:
+        """Return a value that is the same for two winners exactly if they are tied."""
+        if self.order:
+            return (self.place(winner),)
+        for index, count_round in enumerate(self.rounds):
+            if winner in count_round.elected:
+                return index, count_round.votes[winner]
+        return (self.counts[winner],)
+
     def middle_grade(self, choice: int) -> int:
         """Return a choice's median grade; of two medians, the lower."""
         for grade, votes_so_far in enumerate(accumulate(self.grades[choice])):

@@ -15,7 +15,7 @@ from quorate_client import (
 from quorate_client.sealed.withheld import apply_doubts
 from quorate_client.validation import from_microseconds
 from quorate_counting.definition import Definition
-from quorate_counting.publishing.publication import Corrections, Publication
+from quorate_counting.publishing.publication import Corrections, Publication, Remark
 from quorate_counting.publishing.sentences import (
     Translate,
     format_weight,
@@ -125,6 +125,10 @@ def _read_corrections(election: Election) -> Corrections:
         extensions_us=tuple(new_end.ToMicroseconds() for new_end in corrections.extensions),
         closed_early=corrections.closed_early and not election.meeting,
         restored_to_us=election.restore.data_time.ToMicroseconds(),
+        remarks=tuple(
+            Remark(remark.text, remark.time.ToMicroseconds(), remark.officer)
+            for remark in corrections.remarks
+        ),
     )
 
 

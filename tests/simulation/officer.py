@@ -1,7 +1,7 @@
 """An officer who drafts, announces, extends, closes and annuls elections of several questions.
 
 Half of them have a motion with a quorum. Candidates withdraw, and the chair decides ties.
-Write-ins are reviewed.
+Write-ins are reviewed, and each result gets a remark.
 
 After the end, nodes report what they have counted. Every reader of a closed election must
 have read the same as everybody else, so nobody's count ever differs.
@@ -121,6 +121,15 @@ class SimOfficer:
             await self._decide(name, first.get("decision") == "tied")
             if "write_ins" in last:
                 await self._review(name, last)
+            await self._remark(name)
+
+    async def _remark(self, name: str) -> None:
+        """Add a remark to a result that is counted, and so published."""
+        remark = act("remark", act_id=self._id(), name=name, text="A winner has declined.")
+        outcome = await self._ask(remark, facts.acted(remark.act.id))
+        # There is no outcome once the run is over, and an older format knows no remarks.
+        if outcome not in (None, Outcome.MALFORMED, Outcome.ACCEPTED):
+            self._history.expectations.append(f"a remark on {name} got {outcome.name}")
 
     async def _review(self, name: str, result: dict[str, Any]) -> None:
         """Declare all write-ins invalid, twice. Only the first review counts."""

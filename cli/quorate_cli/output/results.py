@@ -15,12 +15,16 @@ from quorate_client import GetResultsOutcome, Results
 from quorate_counting import Question, Result, Round
 from quorate_counting.display import visible
 from quorate_counting.publishing.charts import best_first, marks, totals_chart
-from quorate_counting.publishing.corrections import describe_corrections, describe_dispute
+from quorate_counting.publishing.corrections import (
+    describe_corrections,
+    describe_dispute,
+    describe_remarks,
+)
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.question_wording import wording
 from quorate_counting.publishing.sentences import CountWording, Translate, counts_label, round_step
 from quorate_counting.publishing.turnout import describe_counting, describe_turnout
-from quorate_counting.publishing.verdict import brief_verdict
+from quorate_counting.publishing.verdict import brief_verdict, describe_tied_winners
 
 # Widths, in cells of the terminal.
 _LINE_WIDTH = 80
@@ -78,9 +82,10 @@ class CountTable:
         if self._result.pairs:
             numbers = [f"{number}" for number in range(1, len(self._names) + 1)]
             yield from self._matrix_lines("preferred to", numbers, self._result.pairs)
-        if self._result.ties:
+        ties = [*map(self._words.tie, self._result.ties), *describe_tied_winners(self._words)]
+        if ties:
             yield ""
-            yield from map(self._words.tie, self._result.ties)
+            yield from ties
 
     def _ballots_line(self) -> str:
         question = self._question
@@ -233,6 +238,9 @@ def result_lines(publication: Publication) -> Iterator[str]:
             yield dispute
         escaped_wording = _wording(publication, question, result, visible)
         yield from CountTable(question, result, question.choices, words=escaped_wording).lines()
+    if remarks := describe_remarks(publication, name=visible):
+        yield ""
+        yield from remarks
     yield ""
     yield from _election_lines(publication)
 

@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 
 from quorate_counting.display import isolated
-from quorate_counting.publishing.corrections import describe_corrections
+from quorate_counting.publishing.corrections import describe_corrections, describe_remarks
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.publishing.sentences import Translate, join_names, untranslated
@@ -20,6 +20,7 @@ class Certificate:
     Attributes:
         facts: labels with their values. An empty value is a line to fill in by hand.
         corrections: sentences on what officers have changed since the announcement.
+        remarks: sentences on what they have added after the result.
         small_print: the heading of the small print below the signatures.
         hashes: labels with the values by which anybody can check the result. They are small print.
         about_sealed: see `Publication`. Its first two sentences are small print too.
@@ -32,6 +33,7 @@ class Certificate:
     facts: Sequence[tuple[str, str]]
     sections: Sequence[Section]
     corrections: Sequence[str] = ()
+    remarks: Sequence[str] = ()
     small_print: str = ""
     hashes: Sequence[tuple[str, str]]
     about_sealed: Sequence[str]
@@ -69,6 +71,7 @@ def certificate(
         sections=sections(publication, gettext),
         hashes=[(label, value) for label, value in hashes if value],
         corrections=describe_corrections(publication, gettext, format_time),
+        remarks=describe_remarks(publication, gettext, format_time),
         small_print=gettext("For anybody who wants to check the count"),
         about_sealed=publication.about_sealed,
         declaration=gettext("We certify that this is the result of the vote."),

@@ -3,9 +3,12 @@
 They may have added members, replaced codes, moved the end or put a notice on the ballot. A restore
 from a backup, and ballots that members dispute, are reported too. `publication.Corrections` has the
 facts, and `doubts.py` explains disputes and paper marks.
+
+A remark comes after the result and changes nothing, so it is shown apart from the rest.
 """
 
 from collections.abc import Callable, Iterator
+from datetime import UTC, datetime, timedelta
 from itertools import pairwise
 
 from quorate_counting.definition import Definition
@@ -48,6 +51,35 @@ def describe_corrections(
         else:
             sentences.append(gettext("Notice on the ballot: “{text}”").format(text=notice))
     return sentences
+
+
+def describe_remarks(
+    publication: Publication,
+    gettext: Translate = untranslated,
+    format_time: FormatTime | None = None,
+    name: Translate = isolated,
+) -> list[str]:
+    """Return a sentence for each remark, and then one on the count; usually none at all.
+
+    `name` formats a remark's text, and its officer's name, for use in a sentence. Without
+    `format_time`, times are in UTC.
+    """
+    sentences = list[str]()
+    for remark in publication.corrections.remarks:
+        signature = (format_time or _format_utc)(remark.at_us)
+        if remark.officer:
+            signature = f"{name(remark.officer)}, {signature}"
+        sentence = gettext("Remark by an election officer after the result ({signature}): “{text}”")
+        text = name(" ".join(remark.text.split()))
+        sentences.append(sentence.format(signature=signature, text=text))
+    if sentences:
+        sentences.append(gettext("A remark does not change the count."))
+    return sentences
+
+
+def _format_utc(time_us: int) -> str:
+    time = datetime.fromtimestamp(0, UTC) + timedelta(microseconds=time_us)
+    return f"{time:%Y-%m-%d %H:%M} UTC"
 
 
 def _describe_counts(
@@ -221,4 +253,9 @@ def corrections_json(publication: Publication) -> dict[str, object]:
         fields["disputed_marks"] = corrections.disputed_marks
     if corrections.restored_to_us:
         fields["restored_to"] = corrections.restored_to_us
+    if corrections.remarks:
+        fields["remarks"] = [
+            {"text": remark.text, "at": remark.at_us, "officer": remark.officer or None}
+            for remark in corrections.remarks
+        ]
     return fields

@@ -9,6 +9,7 @@ from gettext import NullTranslations
 import jinja2
 
 from quorate_counting.publishing.certificate import Certificate
+from quorate_counting.publishing.corrections import describe_remarks
 from quorate_counting.publishing.data_export import COLUMNS as COLUMNS  # noqa: PLC0414
 from quorate_counting.publishing.data_export import write_csv as write_csv  # noqa: PLC0414
 from quorate_counting.publishing.data_export import write_json as write_json  # noqa: PLC0414
@@ -22,8 +23,13 @@ TEMPLATES = jinja2.PackageLoader("quorate_counting.publishing")
 
 def write_page(publication: Publication) -> bytes:
     """Return the page in UTF-8."""
-    questions = sections(publication, NullTranslations().gettext)  # English with people's numbers
-    return _render(it=publication, questions=questions, certificate=None, language="en")
+    return _render(
+        it=publication,
+        questions=sections(publication, NullTranslations().gettext),  # English, people's numbers
+        remarks=describe_remarks(publication),
+        certificate=None,
+        language="en",
+    )
 
 
 def write_certificate_page(certificate: Certificate, language: str = "en") -> bytes:

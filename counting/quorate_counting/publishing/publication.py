@@ -9,7 +9,7 @@ from base64 import urlsafe_b64decode
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from hashlib import sha256
-from typing import Any, cast
+from typing import Any, NamedTuple, cast
 
 from quorate_counting.answers import pack
 from quorate_counting.counter import count
@@ -20,6 +20,14 @@ from quorate_counting.questions import Question
 from quorate_counting.result import Result
 from quorate_counting.rules import Headcount
 from quorate_counting.write_ins import with_new_names
+
+
+class Remark(NamedTuple):
+    """A text that an officer has added after the result. `officer` is "" if they have no name."""
+
+    text: str
+    at_us: int
+    officer: str = ""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -37,6 +45,7 @@ class Corrections:
         extensions_us: each later end that was set.
         closed_early: an officer ended the voting before the last of those ends.
         restored_to_us: a restore lost the ballots that came after this time; 0 without one.
+        remarks: what officers have added after the result, oldest first.
     """
 
     added: int = 0
@@ -47,6 +56,7 @@ class Corrections:
     extensions_us: tuple[int, ...] = ()
     closed_early: bool = False
     restored_to_us: int = 0
+    remarks: tuple[Remark, ...] = ()
 
     def __bool__(self) -> bool:
         return self != Corrections()

@@ -32,7 +32,14 @@ from quorate_counting.publishing.sentences import (
 )
 from quorate_counting.publishing.tables import Table, build_wide_tables
 from quorate_counting.publishing.turnout import describe_turnout
-from quorate_counting.publishing.verdict import Verdict, caveats, quorum_reasons, verdict, warnings
+from quorate_counting.publishing.verdict import (
+    Verdict,
+    caveats,
+    describe_tied_winners,
+    quorum_reasons,
+    verdict,
+    warnings,
+)
 from quorate_counting.questions import Question
 from quorate_counting.result import Result, Tie
 
@@ -49,7 +56,7 @@ class Section:
         chart: the totals.
         rounds: a chart for each round, if there are several.
         tables: the grades or the pairwise comparisons, if the method has them.
-        final_ties: the ties that decided a seat, or stand.
+        final_ties: the ties that decided a seat, or stand, and those among the winners.
         other_ties: the ties on the way.
         rules: the rules as the ballot stated them.
         labels: the headings, by key.
@@ -145,6 +152,9 @@ def _build_section(
     dispute = describe_dispute(publication, question, result, gettext)
     is_only_question = len(publication.results) == 1
     paragraphs = _arrange_paragraphs(words, section_verdict, is_only_question=is_only_question)
+    tied_winners = describe_tied_winners(words)
+    if tied_winners:
+        paragraphs.caveats.insert(len(paragraphs.warnings), " ".join(tied_winners))
     if dispute:
         paragraphs.caveats.append(dispute)
     if is_swayed:
@@ -186,7 +196,7 @@ def _build_section(
         figures=describe_figures(words),
         rounds=round_charts(words) if len(result.rounds) > 1 else (),
         tables=build_wide_tables(words),
-        final_ties=[words.tie(tie) for tie in final_ties],
+        final_ties=[*map(words.tie, final_ties), *tied_winners],
         other_ties=[words.tie(tie) for tie in result.ties if tie not in final_ties],
         rules=_list_rules(words),
         labels={

@@ -100,10 +100,29 @@ def announcement(words: CountWording) -> str:
         *_describe_weighting(words),
         *_describe_missed_majorities(words),
         *standing_ties,
+        *describe_tied_winners(words),
         *_describe_withdrawals(words),
         *_describe_doubts(words),
     ]
     return " ".join(sentences)
+
+
+def find_tied_winners(question: Question, result: Result) -> list[tuple[int, ...]]:
+    """Return the groups of tied winners. Party lists win seats, and so have no order to misread."""
+    return [] if question.counting_method.lists else result.tied_winners()
+
+
+def describe_tied_winners(words: CountWording) -> list[str]:
+    """Return a sentence for each group of tied winners. Bylaws may give terms by their order."""
+    gettext = words.gettext
+    template = gettext("Tie among the winners: {names} share place {place}.")
+    if words.question.counting_method.yes_or_no:  # their no votes may differ
+        template = gettext("Tie among the winners: {names} have the same number of yes votes.")
+    sentences = list[str]()
+    for winners in find_tied_winners(words.question, words.result):
+        place = words.result.elected.index(winners[0]) + 1
+        sentences.append(template.format(names=words.join(winners), place=place))
+    return sentences
 
 
 def caveats(words: CountWording) -> list[list[str]]:

@@ -1,4 +1,4 @@
-"""Corrections to a running election: late members, new codes, disputes and notices.
+"""Corrections to an election: late members, new codes, disputes, notices, and later remarks.
 
 Most of them change the election's electorate, which is its own list of voters. Each is safe to
 repeat. They raise LocalError if nothing can be done, and NotFound for an unknown election or
@@ -263,6 +263,22 @@ def post_notice(
     if notices and notices[-1].text == text:
         return _DONE
     return client.post_notice(election, text, act_id=act_id)
+
+
+def add_remark(
+    client: Client, election: str, text: str, *, act_id: bytes | None = None
+) -> ActionResult:
+    """Add a remark to a result for good, unless it is the latest one. Raises UsageError."""
+    text = " ".join(text.split())
+    size = len(text.encode(errors="replace"))
+    if not 0 < size <= MAX_NOTICE_BYTES:
+        problem = f"the remark has {size} bytes, and 1 to {MAX_NOTICE_BYTES} are allowed"
+        raise UsageError(Message(problem, code="remark-invalid", size=size, most=MAX_NOTICE_BYTES))
+    listed = client.get_election(election)
+    remarks = listed.corrections.remarks
+    if remarks and remarks[-1].text == text and not listed.annulled_because:
+        return _DONE
+    return client.add_remark(election, text, act_id=act_id)
 
 
 def disclose(client: Client, name: str, *, act_id: bytes | None = None) -> ActionResult:

@@ -64,6 +64,13 @@ class AnnouncedElection:
         return self.may_review and self.publication is not None and self.publication.awaits_review
 
     @property
+    def takes_remark(self) -> bool:
+        """Whether its result is published and, if it is a secret ballot, confirmed."""
+        if self.publication is None:
+            return False
+        return self.sealed is None or self.stage == SealedStage.FINAL.name
+
+    @property
     def needs_runoff(self) -> bool:
         """Whether the result calls for a run-off. A meeting's chair holds those of its votes."""
         if self.details.election.meeting:

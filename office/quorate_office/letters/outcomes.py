@@ -1,10 +1,15 @@
 """The outcomes of an election, or of a meeting's agenda, as mail and letters announce them."""
 
 from collections.abc import Iterator, Sequence
+from datetime import UTC, tzinfo
 from typing import NamedTuple
 
 from quorate_client import Client, Meeting, MeetingVote, SealedElection, VoteState
-from quorate_counting.publishing.corrections import describe_corrections, describe_dispute
+from quorate_counting.publishing.corrections import (
+    describe_corrections,
+    describe_dispute,
+    describe_remarks,
+)
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sections import wording
 from quorate_counting.publishing.sentences import Translate
@@ -13,9 +18,9 @@ from quorate_counting.publishing.verdict import announcement, quorum_reasons
 from quorate_counting.questions import Question
 from quorate_counting.result import Result
 from quorate_office.agenda_numbers import vote_numbers
-from quorate_office.i18n import translations
+from quorate_office.i18n import format_time, translations
 from quorate_office.letters.agenda import AgendaItem, one_line
-from quorate_office.letters.mailing import Mailing
+from quorate_office.letters.mailing import Mailing, local_time
 from quorate_office.letters.meeting_changes import Passage
 from quorate_office.letters.wording import Wording
 from quorate_office.publishing import describe_irregularities, find_publication
@@ -35,7 +40,9 @@ class ItemResult(NamedTuple):
     annulled_because: str = ""
 
 
-def describe_election(publication: Publication, language: str) -> list[str]:
+def describe_election(
+    publication: Publication, language: str, zone: tzinfo | None = UTC
+) -> list[str]:
     """Return paragraphs: each question with its outcome, and what else is published."""
     gettext = translations(language).gettext
     paragraphs: list[str] = []
@@ -43,8 +50,10 @@ def describe_election(publication: Publication, language: str) -> list[str]:
         question_text = "\n".join(one_line(line) for line in question.text.splitlines())
         outcome = _outcome(publication, question, result, gettext)
         paragraphs.append(f"{question_text}\n{outcome}".strip())
-    remarks = [*publication.about_sealed[FOOTER_LINES:], *_remarks(publication, gettext)]
-    if last_paragraph := "\n".join(one_line(remark) for remark in remarks):
+    if remarks := _remarks(publication, language, zone):
+        paragraphs.append("\n".join(remarks))
+    notes = [*publication.about_sealed[FOOTER_LINES:], *_notes(publication, gettext)]
+    if last_paragraph := "\n".join(one_line(note) for note in notes):
         paragraphs.append(last_paragraph)
     return paragraphs
 
@@ -77,8 +86,9 @@ def describe_results(items: Sequence[ItemResult], mailing: Mailing, language: st
             passages.append(Passage(heading, list(_without_result(item, language))))
         else:
             lines = _counted(item, item.publication, translations(language).gettext)
+            remarks = _remarks(item.publication, language, mailing.zone)
             link = mailing.page_url("result", item.vote.name)
-            passages.append(Passage(heading, list(lines), link, link_label))
+            passages.append(Passage(heading, [*lines, *remarks], link, link_label))
     return passages
 
 
@@ -93,7 +103,7 @@ def _counted(item: ItemResult, publication: Publication, gettext: Translate) -> 
     if item.sealed:
         yield gettext("Secret vote") + "."
         yield from describe_irregularities(item.sealed, gettext)
-    yield from map(one_line, _remarks(publication, gettext))
+    yield from map(one_line, _notes(publication, gettext))
 
 
 def _without_result(item: ItemResult, language: str) -> Iterator[str]:
@@ -123,7 +133,14 @@ def _outcome(
     return f"{outcome}\n{dispute}".strip()
 
 
-def _remarks(publication: Publication, gettext: Translate) -> list[str]:
+def _remarks(publication: Publication, language: str, zone: tzinfo | None) -> list[str]:
+    def show_time(time_us: int) -> str:
+        return format_time(local_time(time_us, zone), language)
+
+    return describe_remarks(publication, translations(language).gettext, show_time, one_line)
+
+
+def _notes(publication: Publication, gettext: Translate) -> list[str]:
     return [
         *describe_counting(publication, gettext),
         *describe_corrections(publication, gettext, name=str),

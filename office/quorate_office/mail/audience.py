@@ -82,7 +82,7 @@ class Audience:
     def occasion(self, kind: Kind) -> str:
         """Return the `identity` of a new batch.
 
-        Each new end, restore or correction gives another one, so that voters get another mail.
+        Each new end, restore, correction or remark gives another one, and so another mail.
         """
         if self.meeting:
             return f"{self.identity} {self.meeting.occasion}".strip()
@@ -91,6 +91,8 @@ class Audience:
             Kind.RESTORE: self.election.restored_at_us,
             Kind.CORRECTION: self.changes,
         }
+        if self.publication and self.publication.corrections.remarks:
+            events[Kind.RESULTS] = self.publication.corrections.remarks[-1].at_us
         return f"{self.identity} {events[kind]}" if kind in events else self.identity
 
 

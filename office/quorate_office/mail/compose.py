@@ -141,7 +141,7 @@ class Composer:
     def _detail_paragraphs(self) -> list[str]:
         """Return the paragraphs between the news and the button, the same for all voters."""
         if self._publication:
-            return describe_election(self._publication, self.language)
+            return describe_election(self._publication, self.language, self._mailing.zone)
         if self._election.meeting:
             return self._meeting_paragraphs()
         return [*_corrections(self._election, self.language), *self._period()]

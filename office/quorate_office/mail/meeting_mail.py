@@ -143,7 +143,9 @@ def _results(client: Client, meeting: Meeting) -> MeetingMail:
     for publication in publications:
         require_reviewed(publication)
     decisions = [result.decision for counted in publications for result in counted.results]
-    digest = sha256(json.dumps([states, decisions]).encode()).hexdigest()[:32]
+    # Without remarks, the digest must stay that of the batches which are stored already.
+    remarks = [remark for counted in publications for remark in counted.corrections.remarks]
+    digest = sha256(json.dumps([states, decisions, *remarks]).encode()).hexdigest()[:32]
     news = News(Edition.of(meeting), results=results)
     return MeetingMail(replace(election, has_ended=True), news, digest, occasion=digest)
 

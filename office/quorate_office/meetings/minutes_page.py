@@ -13,7 +13,7 @@ from typing import NamedTuple
 import jinja2
 
 from quorate_client.validation import from_microseconds
-from quorate_counting.publishing.corrections import describe_corrections
+from quorate_counting.publishing.corrections import describe_corrections, describe_remarks
 from quorate_counting.publishing.export import page_environment
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.rule_wording import describe_quorum
@@ -100,6 +100,10 @@ class _Words:
     def corrections(self, publication: Publication) -> Sequence[str]:
         """Return sentences on the corrections of one vote."""
         return describe_corrections(publication, self.gettext, self.moment)
+
+    def remarks(self, publication: Publication) -> Sequence[str]:
+        """Return sentences on the remarks that officers have added to one vote's result."""
+        return describe_remarks(publication, self.gettext, self.moment)
 
     def mailings(self) -> list[tuple[str, str]]:
         """Return what each mailing was, and sentences on when and how it went out."""

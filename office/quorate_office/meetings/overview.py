@@ -5,7 +5,8 @@ from typing import NamedTuple
 
 from quorate_client import Meeting, MeetingVote, SealedElection, SealedStage
 from quorate_counting.decision import awaits_casting_vote
-from quorate_counting.publishing.corrections import describe_corrections
+from quorate_counting.display import visible
+from quorate_counting.publishing.corrections import describe_corrections, describe_remarks
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.rule_wording import (
     describe_reading,
@@ -37,7 +38,7 @@ class Item(NamedTuple):
         label: what its title says beyond the wording, such as "Run-off".
         lacks_quorum: too few attended when it opened, so it cannot decide anything.
         counted_by: by weight or by heads; empty if no member has a weight.
-        irregularities: sentences on corrections, and on secret ballots that did not count.
+        irregularities: sentences on corrections, secret ballots that did not count, and remarks.
         tied: the motions that wait for the casting vote.
         awaits_review: it is undecided until an officer has reviewed its write-ins.
         may_review: it has write-ins that can still be reviewed, even if they change nothing.
@@ -62,11 +63,12 @@ class Item(NamedTuple):
     may_review: bool = False
 
 
-def describe_remarks(counted: CountedVote, gettext: Translate) -> list[str]:
-    """Return plain sentences on a vote's corrections, and on ballots that did not count."""
+def describe_notes(counted: CountedVote, gettext: Translate) -> list[str]:
+    """Return plain sentences on a vote's corrections, ballots that did not count, and remarks."""
     publication, sealed = counted
     uncounted = describe_irregularities(sealed, gettext) if sealed else ()
-    return [*describe_corrections(publication, gettext, name=str), *uncounted]
+    remarks = describe_remarks(publication, gettext, name=visible)
+    return [*describe_corrections(publication, gettext, name=str), *uncounted, *remarks]
 
 
 def describe_vote(
@@ -99,7 +101,7 @@ def describe_vote(
     stays_undecided = bool(publication.undecided) and not publication.awaits_review
     return item._replace(
         outcomes=sections(publication, gettext),
-        irregularities=describe_remarks(counted, gettext),
+        irregularities=describe_notes(counted, gettext),
         tied=tied,
         needs_runoff=needs_runoff(publication) and votes.runoff_name(vote.name) not in numbers,
         has_rare_weights=is_undecided_by_withholding and has_weight_classes,

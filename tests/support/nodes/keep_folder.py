@@ -14,7 +14,7 @@ from pathlib import Path
 from shutil import copyfile
 
 from conformance.course_client import CourseClient, Student
-from quorate_client import CastBallotOutcome, Client
+from quorate_client import ActionOutcome, CastBallotOutcome, Client
 from quorate_common.data_format import DataFormat
 from quorate_office import sharing
 from quorate_office.elections import corrections
@@ -73,6 +73,7 @@ def use_office(cluster: LocalCluster, office: Path) -> dict[str, dict[str, int]]
         results = {"chair": {"Ann": 1, "Ben": 0}}
         if cluster.status("n1").format >= DataFormat.V9:
             results |= write_in(client, office)
+            add_remark(client)
         remove_members(client, codes)  # so that they can be erased
     return results
 
@@ -86,6 +87,15 @@ def write_in(client: Client, office: Path) -> dict[str, dict[str, int]]:
     voter = client.voter_by_code(code=codes_of(client, office, "jury")["Ada Adler"])
     assert client.cast_vote("jury", [[["Zoë", 2]]], by=voter).outcome == CastBallotOutcome.COUNTED
     return {"jury": {"Zoë": 2}}
+
+
+def add_remark(client: Client) -> None:
+    """Close the election "chair", and add a remark to its result. Needs format 9."""
+    assert client.close_election("chair").outcome == ActionOutcome.DONE
+    eventually(
+        lambda: client.add_remark("chair", "Ann has declined.").outcome == ActionOutcome.DONE,
+        "it is counted",
+    )
 
 
 def keep(commit: str, target: Path) -> None:

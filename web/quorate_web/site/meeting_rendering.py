@@ -15,7 +15,7 @@ from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.publishing.sentences import Translate
 from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.letters.proxy_form import wording_digest
-from quorate_office.meetings.overview import CountedVote, describe_remarks
+from quorate_office.meetings.overview import CountedVote, describe_notes
 from quorate_office.meetings.votes import title_for
 from quorate_office.meetings.weighting import describe_weighting
 from quorate_proto.signing.encoding import to_base64
@@ -139,7 +139,7 @@ def _outcome(snapshot: Snapshot, gettext: Translate) -> Outcome | None:
     is_deleted = sealed is not None and sealed.is_deleted
     return Outcome(
         results=sections(publication, gettext),
-        irregularities=describe_remarks(CountedVote(publication, sealed), gettext),
+        irregularities=describe_notes(CountedVote(publication, sealed), gettext),
         to_check={} if is_deleted else _check_attributes(snapshot.vote, publication),
     )
 

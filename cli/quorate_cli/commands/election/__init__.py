@@ -34,6 +34,7 @@ app = GroupTable(
         "replace-code": Subcommand("corrections", "replace_code", VOTERS),
         "dispute": Subcommand("corrections", "dispute", VOTERS),
         "notice": Subcommand("corrections", "notice", VOTERS),
+        "remark": Subcommand("corrections", "remark", VOTERS),
         "voters": Subcommand("electorate", "voters", VOTERS),
         "codes": Subcommand("electorate", "codes_", VOTERS),
         "electorate": Subcommand("electorate", "electorate_", VOTERS),

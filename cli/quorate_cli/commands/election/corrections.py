@@ -1,4 +1,4 @@
-"""Correcting a running election: `admit`, `replace-code`, `dispute` and `notice`."""
+"""Correcting an election: `admit`, `replace-code`, `dispute`, `notice` and `remark`."""
 
 from typing import Annotated
 
@@ -212,7 +212,7 @@ def notice(
     """Put a signed notice on the ballot, such as the right spelling of a name.
 
     For the registrar, until voting ends. Voters see it above the questions, and the result repeats
-    it. It cannot be changed or removed.
+    it. It cannot be changed or removed. After the result, see `quorate election remark`.
 
     Example: quorate election notice board "Ben Bold's name is spelt Ben Boldt." --yes
     """
@@ -226,3 +226,37 @@ def notice(
     document = {"election": election, "outcome": outcome}
     console.print_result(document, f"posted: the notice on {election}", as_json=settings.json)
     offer_correction_mail(settings, election)
+
+
+@with_settings
+def remark(
+    settings: Settings,
+    election: Annotated[str, name_argument("ELECTION", "The election, or a meeting's vote.")],
+    text: Annotated[str, typer.Argument(metavar="TEXT", help="The remark, of up to 500 bytes.")],
+    yes: YesOption = False,
+    request_id_hex: RequestIdOption = None,
+) -> None:
+    """Add a signed remark to a result, such as that a winner has declined.
+
+    For the registrar, once the result is published. That of a secret ballot must be confirmed. The
+    result and its certificate show the remark with its time and the officer's name. The count stays
+    as it is. The remark cannot be changed or removed. Safe to repeat.
+
+    Example: quorate election remark board "Ben Bold has declined the seat." --yes
+    """
+    repeated_id = action_id(request_id_hex)
+    with settings.client() as client:
+        meeting = client.get_election(election).meeting
+        confirm(f"Add this remark to the result of {election}? It cannot be removed.", yes=yes)
+        with interrupt_hint(settings.election_command("show", election)):
+            outcome = require_done(
+                corrections.add_remark(client, election, text, act_id=repeated_id)
+            )
+    mail_arguments = with_names(settings.flags(), meeting or election)
+    mail_command = command_line("quorate", "mail", "results", *mail_arguments)
+    console.print_result(
+        {"election": election, "outcome": outcome},
+        f"added: the remark on the result of {election}",
+        f"To tell the members: {mail_command}",
+        as_json=settings.json,
+    )

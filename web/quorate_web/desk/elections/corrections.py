@@ -1,8 +1,8 @@
-"""Desk views that correct a running election, and list its voters.
+"""Desk views that correct an election, and list its voters.
 
-An officer can add a forgotten member, replace a code, note a disputed ballot, and put a notice on
-the ballot. `quorate_office.elections.corrections` has the rules. These views add the mail that
-should follow.
+An officer can add a forgotten member, replace a code, note a disputed ballot, put a notice on the
+ballot, and add a remark to the result. `quorate_office.elections.corrections` has the rules. These
+views add the mail that should follow.
 """
 
 import asyncio
@@ -290,6 +290,20 @@ async def notice(ctx: DeskContext) -> Response:
     except LocalError as error:
         return await show_error(ctx, FieldError("notice", describe_error(error)))
     return ctx.after_action(result, lambda: redirect("/election", name=name, done="notice"))
+
+
+@desk_page
+async def remark(ctx: DeskContext) -> Response:
+    """Add a remark to the result."""
+    name = ctx.form.value("name")
+    text = ctx.form.value("remark")
+    try:
+        result = await ctx.desk.run(
+            lambda client: corrections.add_remark(client, name, text, act_id=ctx.action_id)
+        )
+    except LocalError as error:
+        return await show_error(ctx, FieldError("remark", describe_error(error)))
+    return ctx.after_action(result, lambda: redirect("/election", name=name, done="remark"))
 
 
 @desk_page

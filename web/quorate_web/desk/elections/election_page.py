@@ -47,6 +47,7 @@ from quorate_web.server.form import FormFields
 from quorate_web.server.i18n import Text
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.page import Page
+from quorate_web.server.remarks import remarks_for
 from quorate_web.server.request import redirect
 
 
@@ -133,6 +134,7 @@ class ElectionPage(Page):
 
     # After the count
     outcomes: Sequence[Section]
+    remarks: Sequence[str]
     runoff: RunoffOffer | None
     preflight: Card | None
     """The checks before the run-off opens."""
@@ -211,6 +213,7 @@ async def _show(
         trustee_page_hash=trustee_page_hash,
         is_stuck=is_stuck,
         outcomes=sections(publication, ctx.gettext) if publication else [],
+        remarks=remarks_for(ctx, publication) if publication else [],
         runoff=await _runoff_offer(ctx, status),
         preflight=await _runoff_preflight(ctx, status, name),
     )

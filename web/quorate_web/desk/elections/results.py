@@ -16,6 +16,7 @@ from quorate_office.publishing import find_publication, with_tellers
 from quorate_web.desk.elections.code_count import read_disclosed
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.page import Page
+from quorate_web.server.remarks import remarks_for
 from quorate_web.server.request import redirect
 
 
@@ -28,6 +29,7 @@ class ResultPage(Page):
     name: str
     publication: Publication
     questions: Sequence[Section]
+    remarks: Sequence[str]
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -51,8 +53,13 @@ async def result(ctx: DeskContext) -> Response:
     publication = await _publication(ctx, name, ctx.language)
     if publication is None:
         return redirect("/election", name=name)
-    questions = sections(publication, ctx.gettext)
-    return ctx.render_page(ResultPage(name=name, publication=publication, questions=questions))
+    page = ResultPage(
+        name=name,
+        publication=publication,
+        questions=sections(publication, ctx.gettext),
+        remarks=remarks_for(ctx, publication),
+    )
+    return ctx.render_page(page)
 
 
 @desk_page

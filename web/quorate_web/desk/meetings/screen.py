@@ -30,10 +30,13 @@ async def read_item(ctx: DeskContext, meeting: Meeting, vote: MeetingVote) -> It
     counted = None
     if vote.state == VoteState.PUBLISHED:
         counted = await _read_result(ctx, vote)
-        # A dispute adds a remark to a result that is cached already.
+        # A dispute or a remark adds a sentence to a result that is cached already.
         if counted and vote is meeting.current and meeting.terms.has_electorate:
             election = await ctx.client.get_election(vote.name)
-            if election.corrections.disputed != counted.publication.corrections.disputed.voters:
+            known = counted.publication.corrections
+            has_new_dispute = election.corrections.disputed != known.disputed.voters
+            has_new_remark = len(election.corrections.remarks) != len(known.remarks)
+            if has_new_dispute or has_new_remark:
                 counted = await _read_result(ctx, vote, cached=False)
     return describe_vote(meeting, vote, counted, ctx.gettext)
 

@@ -21,6 +21,7 @@ from quorate_proto.v1.record_pb2 import GetSealedElectionResponse
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.messages import MessageTexts, annulled, awaits_paper
 from quorate_web.server.page import Page
+from quorate_web.server.remarks import remarks_for
 from quorate_web.server.request import RequestContext, page, redirect
 from quorate_web.server.settings import Settings
 
@@ -40,6 +41,7 @@ class ResultPage(Page):
 
     publication: Publication
     questions: Sequence[Section]
+    remarks: Sequence[str]
     election: Election | None
     election_hash: str
     """In base64. It is empty unless the election is sealed."""
@@ -96,6 +98,7 @@ async def result(ctx: RequestContext) -> Response:
     result_page = ResultPage(
         publication=published.publication,
         questions=sections(published.publication, translate),
+        remarks=remarks_for(ctx, published.publication),
         election=election,
         election_hash=to_base64(election.sealed) if election else "",
         read_token=to_base64(read_token),
