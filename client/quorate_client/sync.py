@@ -177,6 +177,7 @@ class Client:
     list_answers = _blocking(AsyncClient.list_answers)
     list_attendance = _blocking(AsyncClient.list_attendance)
     list_drafts = _blocking(AsyncClient.list_drafts)
+    list_decisions = _blocking(AsyncClient.list_decisions)
     list_elections = _blocking(AsyncClient.list_elections)
     list_electorates = _blocking(AsyncClient.list_electorates)
     list_entries = _blocking(AsyncClient.list_entries)

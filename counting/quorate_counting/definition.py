@@ -174,6 +174,11 @@ class Definition:
         """
         return self.named_voters or self.close_when_all_voted or self.roll_call
 
+    @property
+    def is_decision(self) -> bool:
+        """Whether it belongs in the register of decisions, as a roll call among named voters."""
+        return self.named_voters and self.roll_call
+
     def has_electorate(self, *, sealed: bool) -> bool:
         """Return whether the election has its own list of voters.
 

@@ -8,10 +8,13 @@ Rule 1. A signature is valid if the row's certificate made it for this cluster, 
         cluster's CAs issued that certificate. A node cannot forge such a row.
 Rule 2. The Merkle tree over all rows has the root that the node reports. Election records contain
         the same root, and anyone can note it down.
+Rule 3. The log only grows, so a client fetches and verifies each row once. If the rows that it has
+        no longer lead to the node's root, as after a restore, it reads all of them again.
 """
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from copy import deepcopy
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 from typing import Any, cast
 from urllib.parse import unquote
@@ -92,6 +95,18 @@ class AuditLog:
         return self.whole
 
 
+@dataclass(slots=True)
+class _ReadRows:
+    """The first rows of the audit log, and their Merkle tree."""
+
+    tree: MerkleTree = field(default_factory=MerkleTree)
+    actions: list[AuditLogEntry] = field(default_factory=list[AuditLogEntry])
+
+    def copy(self) -> "_ReadRows":
+        """Return a copy to read on with, since other calls may do so at the same time."""
+        return _ReadRows(deepcopy(self.tree), self.actions.copy())
+
+
 def sealed_names(elections: Iterable[Election]) -> dict[str, str]:
     """Return the names of the sealed elections in a list, for `with_election_names`."""
     sealed_elections = [election for election in elections if election.sealed]
@@ -152,13 +167,33 @@ class AuditLogApi(ClientBase):
         signing_id = await self._signing_cluster_id(self._new_call())
         cluster_ids = [signing_id.hex(), profile.cluster_id, *profile.former_ids, *former_ids]
         distinct_ids = tuple(dict.fromkeys(cluster_ids))
-        return await self._read_audit_log(AuditLogReader(profile.all_cas, distinct_ids))
+        reader = AuditLogReader(profile.all_cas, distinct_ids)
 
-    async def _read_audit_log(self, reader: "AuditLogReader") -> AuditLog:
-        """Fetch every page, verify each row (rule 1), and compare the Merkle root (rule 2)."""
-        tree = MerkleTree()
-        actions = list[AuditLogEntry]()
-        page_token = ""
+        trusted = (profile.all_cas, distinct_ids)
+        known = self._routes.audit_logs.get(trusted)
+        if isinstance(known, _ReadRows):  # rule 3
+            rows = known.copy()
+            log = await self._read_audit_log(reader, rows)
+            if log.is_complete:
+                self._routes.audit_logs[trusted] = rows
+                return log
+
+        rows = _ReadRows()
+        log = await self._read_audit_log(reader, rows)
+        self._routes.audit_logs.clear()
+        if log.is_complete:
+            self._routes.audit_logs[trusted] = rows
+        return log
+
+    async def _read_audit_log(
+        self, reader: "AuditLogReader", rows: "_ReadRows | None" = None
+    ) -> AuditLog:
+        """Add the further pages to `rows`, verifying each row (rule 1) and the root (rule 2)."""
+        if rows is None:
+            rows = _ReadRows()
+        tree = rows.tree
+        actions = rows.actions
+        page_token = str(tree.count) if tree.count else ""  # a token is a position in the log
         while True:
             page = await self._query(
                 lambda channel: OfficeServiceStub(channel).ListActions,
@@ -173,7 +208,7 @@ class AuditLogApi(ClientBase):
             page_token = page.next_page_token
             if not page_token:
                 is_complete = tree.count == page.count and tree.root == page.root
-                return AuditLog(actions, page.root, is_complete)
+                return AuditLog(actions.copy(), page.root, is_complete)
 
     # Names of earlier releases.
     read_log = read_audit_log

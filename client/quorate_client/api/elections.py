@@ -94,8 +94,15 @@ class ElectionsApi(ClientBase):
             unlike_at_most=response.unlike_at_most,
         )
 
-    def list_elections(self, *, page_size: int = 100) -> Listing[Election]:
-        """Return every election, in name order. Only officers get those for members only."""
+    def list_elections(
+        self, *, page_size: int = 100, past_decisions: bool = True
+    ) -> Listing[Election]:
+        """Return every election, in name order. Only officers get those for members only.
+
+        `past_decisions=False` leaves out the decisions that are published or annulled, of which
+        there may be thousands; see `list_decisions`.
+        """
+        omit_past_decisions = not validation.flag(past_decisions, "past_decisions")
         page_size = validation.page_size(page_size)
         route, is_officer = self._listing_route()
 
@@ -104,7 +111,10 @@ class ElectionsApi(ClientBase):
                 route,
                 lambda channel: ElectionServiceStub(channel).ListElections,
                 election_pb2.ListElectionsRequest(
-                    page_size=page_size, page_token=page_token, include_members_only=is_officer
+                    page_size=page_size,
+                    page_token=page_token,
+                    include_members_only=is_officer,
+                    omit_past_decisions=omit_past_decisions,
                 ),
                 mutates=False,
             )

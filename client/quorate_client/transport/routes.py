@@ -142,6 +142,8 @@ class Routes:
         self._clients: Route | None = None
         self._officers: dict[OfficerRole, Route] = {}
         self._logins: dict[bytes | None, Route] = {}
+        self.audit_logs: dict[object, object] = {}
+        """What `api/audit_log.py` has verified. It is here, since a pool's clients share this."""
 
     def clients(self) -> Route:
         """Return the voters' route: server certificates only, or plaintext in lab mode."""

@@ -120,6 +120,7 @@ _METHODS_BY_COST = {
         "GetVoter",
     ),
     CostClass.LISTING: (
+        "ListDecisions",
         "ListElections",
         "ListElectorates",
         "ListMyElections",

@@ -103,6 +103,8 @@ def _make_plan(
     plan.number = voter.number
     plan.display_name = voter.display_name
     plan.public_key = voter.public_key
+    entry_numbers = {entry.number for _, entry in state.electorates.entries_of(voter.name)}
+    plan.entry_numbers.extend(sorted(entry_numbers))
 
     # List what prevents the erasure for now. `name` is that of the election or meeting in the way.
     for reason, name in islice(obstacles(state, voter, reading_us), MAX_LISTED):

@@ -48,6 +48,7 @@ from quorate_counting.doubts import Doubts, assess
 from quorate_counting.questions import Question
 from quorate_counting.result import Result
 from quorate_counting.rules import Headcount, Presence
+from quorate_node.application.register import past_decisions
 from quorate_node.auth.audience import ANYBODY, INSIDER, Reader, is_hidden_from, not_found
 from quorate_node.auth.tokens import Bearer
 from quorate_node.counting.cache import ResultCache
@@ -364,11 +365,16 @@ def _page_of_elections(
     return paginate(records, size)
 
 
-def list_elections(state: Elections, after: str, size: int, reader: Reader) -> Page[ElectionView]:
+def list_elections(
+    state: Elections, after: str, size: int, reader: Reader, *, omit_past_decisions: bool = False
+) -> Page[ElectionView]:
     """Return a page of the elections that a reader may see."""
-    page = _page_of_elections(
-        state, after, size, lambda election: reader.may_read(state, election.name)
-    )
+    omitted = past_decisions(state) if omit_past_decisions else ()
+
+    def is_shown(election: Election) -> bool:
+        return election.name not in omitted and reader.may_read(state, election.name)
+
+    page = _page_of_elections(state, after, size, is_shown)
     return Page([view_of(state, election) for election in page.records], page.next_after)
 
 

@@ -16,7 +16,7 @@ import grpc
 
 from quorate_common.messages import Message
 from quorate_counting.questions import Question
-from quorate_node.application import feed, queries, validation
+from quorate_node.application import feed, queries, register, validation
 from quorate_node.application.admin import AdminApplication, reports_outcome
 from quorate_node.application.erasure import find_erased
 from quorate_node.application.meetings import MeetingApplication
@@ -43,6 +43,7 @@ from quorate_node.errors import Refusal, invalid_token
 from quorate_proto.clock_advice import CLUSTER_CLOCK_AHEAD
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.internal.command_pb2 import Command
+from quorate_proto.v1.election_pb2 import ListDecisionsRequest, ListDecisionsResponse
 from quorate_record.meetings import card_name
 from quorate_replication import Elections, NotCommitted, Outcome, OutcomeUnknown, Replica
 from quorate_replication.state import limits
@@ -458,11 +459,29 @@ class Application(AdminApplication):
         return self._clock_us()
 
     async def list_elections(
-        self, after: str, size: int, timeout_s: float, reader: Reader
+        self,
+        after: str,
+        size: int,
+        timeout_s: float,
+        reader: Reader,
+        *,
+        omit_past_decisions: bool = False,
     ) -> Page[ElectionView]:
         """Return a page of elections by name. Raises NotCommitted."""
         return await self._replica.read_latest(
-            lambda state: queries.list_elections(state, after, size, reader), timeout_s
+            lambda state: queries.list_elections(
+                state, after, size, reader, omit_past_decisions=omit_past_decisions
+            ),
+            timeout_s,
+        )
+
+    async def list_decisions(
+        self, request: ListDecisionsRequest, timeout_s: float
+    ) -> ListDecisionsResponse:
+        """Return a page of the register of decisions. Raises Refusal and NotCommitted."""
+        register.check_request(request)
+        return await self._replica.read_latest(
+            lambda state: register.list_decisions(state, request), timeout_s
         )
 
     async def list_my_elections(

@@ -78,6 +78,7 @@ def election_message(view: ElectionView, *, officer: bool = False) -> pb.Electio
         election.definition_hash = sha256(view.box.definition).digest()
         terms = view.terms
         election.named_voters = terms.named_voters
+        election.is_decision = terms.is_decision
         election.roll_call = terms.roll_call
         election.close_when_all_voted = terms.close_when_all_voted
         election.all_voted = view.all_voted
@@ -420,10 +421,23 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
     ) -> pb.ListElectionsResponse:
         size, after = check_page(request.page_size, request.page_token)
         reader = self._officers.lister(context, include_members_only=request.include_members_only)
-        page = await self._application.list_elections(after, size, call_timeout(context), reader)
+        page = await self._application.list_elections(
+            after,
+            size,
+            call_timeout(context),
+            reader,
+            omit_past_decisions=request.omit_past_decisions,
+        )
         return pb.ListElectionsResponse(
             elections=map(election_message, page.records), next_page_token=page.next_after
         )
+
+    @unary_rpc
+    async def ListDecisions(
+        self, request: pb.ListDecisionsRequest, context: Context
+    ) -> pb.ListDecisionsResponse:
+        self._officers.check(context, REGISTRAR, OPERATOR)
+        return await self._application.list_decisions(request, call_timeout(context))
 
     @unary_rpc
     async def GetResults(

@@ -341,6 +341,7 @@ class Election(_message.Message):
     ROLL_CALL_FIELD_NUMBER: _builtins.int
     CLOSE_WHEN_ALL_VOTED_FIELD_NUMBER: _builtins.int
     ALL_VOTED_FIELD_NUMBER: _builtins.int
+    IS_DECISION_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     creator: _builtins.str
     state: Global___ElectionState.ValueType
@@ -366,6 +367,8 @@ class Election(_message.Message):
     """the ballot of its electorate's last voter closes it"""
     all_voted: _builtins.bool
     """that has happened, at `end_time`"""
+    is_decision: _builtins.bool
+    """a roll call among named voters; see ListDecisions"""
     @_builtins.property
     def groups(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]: ...
     @_builtins.property
@@ -456,10 +459,11 @@ class Election(_message.Message):
         roll_call: _builtins.bool = ...,
         close_when_all_voted: _builtins.bool = ...,
         all_voted: _builtins.bool = ...,
+        is_decision: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["announce_time", b"announce_time", "corrections", b"corrections", "delete_time", b"delete_time", "end_time", b"end_time", "expire_time", b"expire_time", "finish_time", b"finish_time", "open_time", b"open_time", "paper", b"paper", "restore", b"restore", "turnout", b"turnout"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["all_voted", b"all_voted", "announce_time", b"announce_time", "annulled_because", b"annulled_because", "choices", b"choices", "close_when_all_voted", b"close_when_all_voted", "corrections", b"corrections", "creator", b"creator", "definition_hash", b"definition_hash", "delete_time", b"delete_time", "electorate", b"electorate", "end_time", b"end_time", "expire_time", b"expire_time", "finish_time", b"finish_time", "groups", b"groups", "meeting", b"meeting", "members_only", b"members_only", "name", b"name", "named_voters", b"named_voters", "open_time", b"open_time", "paper", b"paper", "restore", b"restore", "roll_call", b"roll_call", "sealed", b"sealed", "state", b"state", "title", b"title", "turnout", b"turnout", "warning_codes", b"warning_codes", "warnings", b"warnings", "withdrawn", b"withdrawn"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["all_voted", b"all_voted", "announce_time", b"announce_time", "annulled_because", b"annulled_because", "choices", b"choices", "close_when_all_voted", b"close_when_all_voted", "corrections", b"corrections", "creator", b"creator", "definition_hash", b"definition_hash", "delete_time", b"delete_time", "electorate", b"electorate", "end_time", b"end_time", "expire_time", b"expire_time", "finish_time", b"finish_time", "groups", b"groups", "is_decision", b"is_decision", "meeting", b"meeting", "members_only", b"members_only", "name", b"name", "named_voters", b"named_voters", "open_time", b"open_time", "paper", b"paper", "restore", b"restore", "roll_call", b"roll_call", "sealed", b"sealed", "state", b"state", "title", b"title", "turnout", b"turnout", "warning_codes", b"warning_codes", "warnings", b"warnings", "withdrawn", b"withdrawn"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -1081,22 +1085,28 @@ class ListElectionsRequest(_message.Message):
     PAGE_SIZE_FIELD_NUMBER: _builtins.int
     PAGE_TOKEN_FIELD_NUMBER: _builtins.int
     INCLUDE_MEMBERS_ONLY_FIELD_NUMBER: _builtins.int
+    OMIT_PAST_DECISIONS_FIELD_NUMBER: _builtins.int
     page_size: _builtins.int
     """1 to 1000; 0 means 100. A page has 64 KiB at most, so it may have fewer."""
     page_token: _builtins.str
     """next_page_token of the previous page, or empty."""
     include_members_only: _builtins.bool
     """it has an effect only with an officer's certificate, or in lab mode"""
+    omit_past_decisions: _builtins.bool
+    """Leave out the decisions that are annulled, or are published and await no casting vote, unless they have a
+    `restore`. There may be thousands.
+    """
     def __init__(
         self,
         *,
         page_size: _builtins.int = ...,
         page_token: _builtins.str = ...,
         include_members_only: _builtins.bool = ...,
+        omit_past_decisions: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["include_members_only", b"include_members_only", "page_size", b"page_size", "page_token", b"page_token"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["include_members_only", b"include_members_only", "omit_past_decisions", b"omit_past_decisions", "page_size", b"page_size", "page_token", b"page_token"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -1127,6 +1137,114 @@ class ListElectionsResponse(_message.Message):
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___ListElectionsResponse: _TypeAlias = ListElectionsResponse  # noqa: Y015
+
+@_typing.final
+class ListDecisionsRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    PAGE_SIZE_FIELD_NUMBER: _builtins.int
+    SKIP_FIELD_NUMBER: _builtins.int
+    UTC_OFFSET_S_FIELD_NUMBER: _builtins.int
+    NAME_FIELD_NUMBER: _builtins.int
+    YEAR_FIELD_NUMBER: _builtins.int
+    SEARCH_FIELD_NUMBER: _builtins.int
+    VOTERS_FIELD_NUMBER: _builtins.int
+    page_size: _builtins.int
+    """1 to 200; 0 means 200"""
+    skip: _builtins.int
+    """so many of the latest that match"""
+    utc_offset_s: _builtins.int
+    """of the organisation's time zone at New Year"""
+    name: _builtins.str
+    """only the decision of this name"""
+    year: _builtins.int
+    """only those of this year"""
+    search: _builtins.str
+    """Only those that have all these words in their title, description or questions, whatever the capitals and
+    accents. "2027/3" also finds the decision with that number.
+    """
+    @_builtins.property
+    def voters(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
+        """up to 5 login ids. A search also finds the decisions that have them as voters"""
+
+    def __init__(
+        self,
+        *,
+        page_size: _builtins.int = ...,
+        skip: _builtins.int = ...,
+        utc_offset_s: _builtins.int = ...,
+        name: _builtins.str = ...,
+        year: _builtins.int = ...,
+        search: _builtins.str = ...,
+        voters: _abc.Iterable[_builtins.str] | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["name", b"name", "page_size", b"page_size", "search", b"search", "skip", b"skip", "utc_offset_s", b"utc_offset_s", "voters", b"voters", "year", b"year"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ListDecisionsRequest: _TypeAlias = ListDecisionsRequest  # noqa: Y015
+
+@_typing.final
+class ListDecisionsResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    DECISIONS_FIELD_NUMBER: _builtins.int
+    COUNT_FIELD_NUMBER: _builtins.int
+    YEARS_FIELD_NUMBER: _builtins.int
+    count: _builtins.int
+    """of all that match"""
+    @_builtins.property
+    def decisions(self) -> _containers.RepeatedCompositeFieldContainer[Global___Decision]:
+        """the latest first"""
+
+    @_builtins.property
+    def years(self) -> _containers.RepeatedScalarFieldContainer[_builtins.int]:
+        """that have any decision, the latest first"""
+
+    def __init__(
+        self,
+        *,
+        decisions: _abc.Iterable[Global___Decision] | None = ...,
+        count: _builtins.int = ...,
+        years: _abc.Iterable[_builtins.int] | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["count", b"count", "decisions", b"decisions", "years", b"years"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ListDecisionsResponse: _TypeAlias = ListDecisionsResponse  # noqa: Y015
+
+@_typing.final
+class Decision(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    NAME_FIELD_NUMBER: _builtins.int
+    YEAR_FIELD_NUMBER: _builtins.int
+    NUMBER_FIELD_NUMBER: _builtins.int
+    name: _builtins.str
+    """of its election"""
+    year: _builtins.int
+    """of its announcement"""
+    number: _builtins.int
+    """within that year, from 1. Annulled and deleted decisions keep theirs"""
+    def __init__(
+        self,
+        *,
+        name: _builtins.str = ...,
+        year: _builtins.int = ...,
+        number: _builtins.int = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["name", b"name", "number", b"number", "year", b"year"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___Decision: _TypeAlias = Decision  # noqa: Y015
 
 @_typing.final
 class ListMyElectionsRequest(_message.Message):

@@ -60,6 +60,11 @@ class ElectionServiceStub:
                 request_serializer=quorate__proto_dot_v1_dot_election__pb2.ListElectionsRequest.SerializeToString,
                 response_deserializer=quorate__proto_dot_v1_dot_election__pb2.ListElectionsResponse.FromString,
                 _registered_method=True)
+        self.ListDecisions = channel.unary_unary(
+                '/quorate.v1.ElectionService/ListDecisions',
+                request_serializer=quorate__proto_dot_v1_dot_election__pb2.ListDecisionsRequest.SerializeToString,
+                response_deserializer=quorate__proto_dot_v1_dot_election__pb2.ListDecisionsResponse.FromString,
+                _registered_method=True)
         self.ListMyElections = channel.unary_unary(
                 '/quorate.v1.ElectionService/ListMyElections',
                 request_serializer=quorate__proto_dot_v1_dot_election__pb2.ListMyElectionsRequest.SerializeToString,
@@ -157,6 +162,13 @@ class ElectionServiceServicer:
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ListDecisions(self, request, context):
+        """Lists the decisions, which are roll calls among named voters, with their numbers. For officers of any role.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def ListMyElections(self, request, context):
         """Lists the elections of the voter's group, and whether the voter has voted in each. UNAUTHENTICATED without a
         token.
@@ -201,8 +213,8 @@ class ElectionServiceServicer:
 
     def WithdrawElection(self, request, context):
         """Withdraws an election. Before its first ballot it is removed and its name is free again. Afterwards it is
-        annulled: its ballots are discarded, and queries return the reason. PERMISSION_DENIED without the registrar's
-        certificate, except in lab mode.
+        annulled: its ballots are discarded, and queries return the reason. A decision is always annulled.
+        PERMISSION_DENIED without the registrar's certificate, except in lab mode.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -272,6 +284,11 @@ def add_ElectionServiceServicer_to_server(servicer, server):
                     servicer.ListElections,
                     request_deserializer=quorate__proto_dot_v1_dot_election__pb2.ListElectionsRequest.FromString,
                     response_serializer=quorate__proto_dot_v1_dot_election__pb2.ListElectionsResponse.SerializeToString,
+            ),
+            'ListDecisions': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListDecisions,
+                    request_deserializer=quorate__proto_dot_v1_dot_election__pb2.ListDecisionsRequest.FromString,
+                    response_serializer=quorate__proto_dot_v1_dot_election__pb2.ListDecisionsResponse.SerializeToString,
             ),
             'ListMyElections': grpc.unary_unary_rpc_method_handler(
                     servicer.ListMyElections,
@@ -465,6 +482,33 @@ class ElectionService:
             '/quorate.v1.ElectionService/ListElections',
             quorate__proto_dot_v1_dot_election__pb2.ListElectionsRequest.SerializeToString,
             quorate__proto_dot_v1_dot_election__pb2.ListElectionsResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def ListDecisions(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/quorate.v1.ElectionService/ListDecisions',
+            quorate__proto_dot_v1_dot_election__pb2.ListDecisionsRequest.SerializeToString,
+            quorate__proto_dot_v1_dot_election__pb2.ListDecisionsResponse.FromString,
             options,
             channel_credentials,
             insecure,

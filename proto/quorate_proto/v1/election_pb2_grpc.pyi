@@ -46,6 +46,8 @@ class ElectionServiceStub:
     GetElection: _grpc.UnaryUnaryMultiCallable[_election_pb2.GetElectionRequest, _election_pb2.GetElectionResponse]
     """NOT_FOUND if there is no such election."""
     ListElections: _grpc.UnaryUnaryMultiCallable[_election_pb2.ListElectionsRequest, _election_pb2.ListElectionsResponse]
+    ListDecisions: _grpc.UnaryUnaryMultiCallable[_election_pb2.ListDecisionsRequest, _election_pb2.ListDecisionsResponse]
+    """Lists the decisions, which are roll calls among named voters, with their numbers. For officers of any role."""
     ListMyElections: _grpc.UnaryUnaryMultiCallable[_election_pb2.ListMyElectionsRequest, _election_pb2.ListMyElectionsResponse]
     """Lists the elections of the voter's group, and whether the voter has voted in each. UNAUTHENTICATED without a
     token.
@@ -69,8 +71,8 @@ class ElectionServiceStub:
     """
     WithdrawElection: _grpc.UnaryUnaryMultiCallable[_election_pb2.WithdrawElectionRequest, _election_pb2.WithdrawElectionResponse]
     """Withdraws an election. Before its first ballot it is removed and its name is free again. Afterwards it is
-    annulled: its ballots are discarded, and queries return the reason. PERMISSION_DENIED without the registrar's
-    certificate, except in lab mode.
+    annulled: its ballots are discarded, and queries return the reason. A decision is always annulled.
+    PERMISSION_DENIED without the registrar's certificate, except in lab mode.
     """
     GetRemoval: _grpc.UnaryUnaryMultiCallable[_election_pb2.GetRemovalRequest, _election_pb2.GetRemovalResponse]
     """Returns what stays of an election that was removed in that way, or of a meeting that was deleted before its end.
@@ -105,6 +107,8 @@ class ElectionServiceAsyncStub(ElectionServiceStub):
     GetElection: _aio.UnaryUnaryMultiCallable[_election_pb2.GetElectionRequest, _election_pb2.GetElectionResponse]  # type: ignore[assignment]
     """NOT_FOUND if there is no such election."""
     ListElections: _aio.UnaryUnaryMultiCallable[_election_pb2.ListElectionsRequest, _election_pb2.ListElectionsResponse]  # type: ignore[assignment]
+    ListDecisions: _aio.UnaryUnaryMultiCallable[_election_pb2.ListDecisionsRequest, _election_pb2.ListDecisionsResponse]  # type: ignore[assignment]
+    """Lists the decisions, which are roll calls among named voters, with their numbers. For officers of any role."""
     ListMyElections: _aio.UnaryUnaryMultiCallable[_election_pb2.ListMyElectionsRequest, _election_pb2.ListMyElectionsResponse]  # type: ignore[assignment]
     """Lists the elections of the voter's group, and whether the voter has voted in each. UNAUTHENTICATED without a
     token.
@@ -128,8 +132,8 @@ class ElectionServiceAsyncStub(ElectionServiceStub):
     """
     WithdrawElection: _aio.UnaryUnaryMultiCallable[_election_pb2.WithdrawElectionRequest, _election_pb2.WithdrawElectionResponse]  # type: ignore[assignment]
     """Withdraws an election. Before its first ballot it is removed and its name is free again. Afterwards it is
-    annulled: its ballots are discarded, and queries return the reason. PERMISSION_DENIED without the registrar's
-    certificate, except in lab mode.
+    annulled: its ballots are discarded, and queries return the reason. A decision is always annulled.
+    PERMISSION_DENIED without the registrar's certificate, except in lab mode.
     """
     GetRemoval: _aio.UnaryUnaryMultiCallable[_election_pb2.GetRemovalRequest, _election_pb2.GetRemovalResponse]  # type: ignore[assignment]
     """Returns what stays of an election that was removed in that way, or of a meeting that was deleted before its end.
@@ -193,6 +197,14 @@ class ElectionServiceServicer(metaclass=_abc_1.ABCMeta):
     ) -> _typing.Union[_election_pb2.ListElectionsResponse, _abc.Awaitable[_election_pb2.ListElectionsResponse]]: ...
 
     @_abc_1.abstractmethod
+    def ListDecisions(
+        self,
+        request: _election_pb2.ListDecisionsRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_election_pb2.ListDecisionsResponse, _abc.Awaitable[_election_pb2.ListDecisionsResponse]]:
+        """Lists the decisions, which are roll calls among named voters, with their numbers. For officers of any role."""
+
+    @_abc_1.abstractmethod
     def ListMyElections(
         self,
         request: _election_pb2.ListMyElectionsRequest,
@@ -250,8 +262,8 @@ class ElectionServiceServicer(metaclass=_abc_1.ABCMeta):
         context: _ServicerContext,
     ) -> _typing.Union[_election_pb2.WithdrawElectionResponse, _abc.Awaitable[_election_pb2.WithdrawElectionResponse]]:
         """Withdraws an election. Before its first ballot it is removed and its name is free again. Afterwards it is
-        annulled: its ballots are discarded, and queries return the reason. PERMISSION_DENIED without the registrar's
-        certificate, except in lab mode.
+        annulled: its ballots are discarded, and queries return the reason. A decision is always annulled.
+        PERMISSION_DENIED without the registrar's certificate, except in lab mode.
         """
 
     @_abc_1.abstractmethod

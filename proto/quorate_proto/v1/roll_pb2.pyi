@@ -798,6 +798,7 @@ class PlanErasureResponse(_message.Message):
     MENTIONS_FIELD_NUMBER: _builtins.int
     DONE_FIELD_NUMBER: _builtins.int
     HASHED_ROWS_FIELD_NUMBER: _builtins.int
+    ENTRY_NUMBERS_FIELD_NUMBER: _builtins.int
     known: _builtins.bool
     """the roll has or had this login id; otherwise only `mentions` and `done` are set"""
     registered: _builtins.bool
@@ -824,6 +825,10 @@ class PlanErasureResponse(_message.Message):
     def mentions(self) -> _containers.RepeatedCompositeFieldContainer[Global___Mention]:
         """at most 100"""
 
+    @_builtins.property
+    def entry_numbers(self) -> _containers.RepeatedScalarFieldContainer[_builtins.int]:
+        """theirs in all electorates, each once"""
+
     def __init__(
         self,
         *,
@@ -839,10 +844,11 @@ class PlanErasureResponse(_message.Message):
         mentions: _abc.Iterable[Global___Mention] | None = ...,
         done: _builtins.bool = ...,
         hashed_rows: _builtins.int = ...,
+        entry_numbers: _abc.Iterable[_builtins.int] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["ballots", b"ballots", "created", b"created", "display_name", b"display_name", "done", b"done", "hashed_rows", b"hashed_rows", "known", b"known", "meetings", b"meetings", "mentions", b"mentions", "number", b"number", "obstacles", b"obstacles", "public_key", b"public_key", "registered", b"registered"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["ballots", b"ballots", "created", b"created", "display_name", b"display_name", "done", b"done", "entry_numbers", b"entry_numbers", "hashed_rows", b"hashed_rows", "known", b"known", "meetings", b"meetings", "mentions", b"mentions", "number", b"number", "obstacles", b"obstacles", "public_key", b"public_key", "registered", b"registered"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -112,6 +112,10 @@ class AuditLog:
         """Return whether a row has this id."""
         return action_id in self._positions
 
+    def position_of(self, action_id: bytes) -> int:
+        """Return the position of the row with this id; 0 if there is none."""
+        return self._positions.get(action_id, 0)
+
     def time_of(self, action_id: bytes) -> int:
         """Return the time of the row with this id, in microseconds; 0 if there is none."""
         if action_id not in self._positions:

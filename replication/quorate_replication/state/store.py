@@ -33,6 +33,7 @@ from quorate_replication.state.forgetting import Forgetting
 from quorate_replication.state.meetings.meeting import Meeting, Meetings
 from quorate_replication.state.office_store import FrozenOfficeStore, OfficeStore
 from quorate_replication.state.quotas import Creators, Quotas
+from quorate_replication.state.register import Register
 from quorate_replication.state.relays import Relay, Relays
 from quorate_replication.state.removals import Removal, Removals
 from quorate_replication.state.roll.freezes import Freeze, FreezeRules, Freezes
@@ -145,6 +146,7 @@ class StateStore:
 
         # Indexes, caches and counters.
         self.quotas = Quotas()
+        self.register = Register(lambda: self.audit_log)
         self.cast: list[AcceptedBallot] = []
         """Sealed ballots that the last batch accepted. Nodes sign receipts for them."""
         self.audits: dict[bytes, tuple[ActionAuditor, int]] = {}
@@ -178,6 +180,8 @@ class StateStore:
         if holds(election, SealedBox):
             self._names_by_hash[election.box.e] = election.name
             self._names_by_id[election.box.terms.election_id] = election.name
+        if holds(election, ContestBox) and election.box.terms.is_decision:
+            self.register.add(election, election.box.terms)
         self.elections[election.name] = election
         self.listing_version = object()
         self._unshared.add(election.name)

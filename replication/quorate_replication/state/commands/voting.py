@@ -10,6 +10,7 @@ from quorate_proto.internal import command_pb2 as pb
 from quorate_record.meetings import EntitledSet, card_name, is_card_group
 from quorate_replication.state import limits
 from quorate_replication.state.audit_log import Withdrawal
+from quorate_replication.state.ballot_box.contest import ContestBox
 from quorate_replication.state.ballot_box.simple import (
     SimpleBox,
     check_ballot_paper,
@@ -17,7 +18,7 @@ from quorate_replication.state.ballot_box.simple import (
 )
 from quorate_replication.state.commands import removing
 from quorate_replication.state.commands.all_voted import close_if_all_voted
-from quorate_replication.state.election import Election, was_late
+from quorate_replication.state.election import Election, holds, was_late
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.roll.voters import VoterSummary
 from quorate_replication.state.store import StateStore
@@ -312,7 +313,7 @@ def is_in_time(state: StateStore, election: Election, request_id: bytes, batch: 
 def withdraw(
     state: StateStore, request_id: bytes, name: str, reason: str, batch: pb.Batch
 ) -> Outcome:
-    """Remove an election, or annul it if anybody has voted."""
+    """Remove an election, or annul it if anybody has voted or it is a decision."""
     if not 0 < len(reason.encode()) <= limits.MAX_REASON_BYTES:
         return Outcome.REASON_INVALID
     election = state.elections.get(name)
@@ -325,13 +326,15 @@ def withdraw(
     if election.box.is_sealed:  # its record must say who annulled it, and why
         return Outcome.ACT_REFUSED
 
+    # The register numbers the decisions by their order, so none may disappear.
+    is_decision = holds(election, ContestBox) and election.box.terms.is_decision
     withdrawal = Withdrawal(
         request_id=request_id,
         name=election.name,
         reason=reason,
         creator=election.creator,
         creation_id=election.request_id,
-        annulled=not election.is_untouched,
+        annulled=is_decision or not election.is_untouched,
     )
     state.withdrawals.add(withdrawal)
     if withdrawal.annulled:

@@ -66,6 +66,7 @@ METHODS_BY_ROLES = {
         "Member.RemoveMember",
     ),
     (REGISTRAR, OPERATOR): (
+        "Election.ListDecisions",
         "Meeting.ListAttendance",
         "Meeting.ListRollCall",
         "Office.GetDraft",
