@@ -33,7 +33,9 @@ from quorate_counting.result import Result
 from quorate_counting.slate import Slate
 from quorate_counting.write_ins import answer_with_votes, reviewed_votes
 from quorate_office.accepted_names import accepted_names
+from quorate_office.elections.roll_call import RollCall
 from quorate_office.i18n import SOURCE_LANGUAGE, format_time, translations
+from quorate_office.named_votes import describe_roll_call
 from quorate_office.paper_tellers import tellers_of
 from quorate_office.refusal import require_reviewed
 from quorate_office.results import (
@@ -71,13 +73,14 @@ def with_tellers(client: Client, folder: Path, publication: Publication) -> Publ
     return replace(publication, tellers=tellers_of(folder, client.get_election(publication.name)))
 
 
-def write_certificate(
+def write_certificate(  # noqa: PLR0913 - all but the result are optional
     publication: Publication,
     *,
     organisation: str = "",
     language: str = SOURCE_LANGUAGE,
     zone: tzinfo | None = UTC,
     code_count: CodeCount = NO_DESK,
+    roll_call: RollCall | None = None,
 ) -> bytes:
     """Return a result's certificate as a page to print and sign. Raises ValueError.
 
@@ -87,6 +90,7 @@ def write_certificate(
         language: one of `quorate_office.i18n.LANGUAGES`.
         zone: the time zone of the dates. None is this machine's.
         code_count: a hosted desk's count of codes, from `code_count.count_in_folder`.
+        roll_call: who voted how, from `named_votes.find_roll_call`.
     """
     if len(organisation) > MAX_ORGANISATION_LENGTH:
         raise ValueError(f"organisation: must be at most {MAX_ORGANISATION_LENGTH} characters")
@@ -97,7 +101,8 @@ def write_certificate(
     gettext = translations(language).gettext
     about_codes = describe_code_count(code_count, gettext)
     words = certificate(publication, organisation, show_time, gettext, about_codes)
-    return write_certificate_page(words, language)
+    named_votes = describe_roll_call(roll_call, publication, gettext)
+    return write_certificate_page(replace(words, named_votes=named_votes), language)
 
 
 def write_ballots(

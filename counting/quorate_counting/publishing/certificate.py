@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
+from typing import NamedTuple
 
 from quorate_counting.display import isolated
 from quorate_counting.publishing.corrections import describe_corrections, describe_remarks
@@ -13,12 +14,26 @@ from quorate_counting.publishing.turnout import describe_turnout
 MAX_ORGANISATION_LENGTH = 200
 
 
+class NamedVotes(NamedTuple):
+    """Who voted how in one question of a roll call.
+
+    Attributes:
+        lines: each answer, with those who gave it.
+        note: why there are no lines.
+    """
+
+    heading: str
+    lines: Sequence[tuple[str, str]]
+    note: str = ""
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Certificate:
     """The words of a certificate.
 
     Attributes:
         facts: labels with their values. An empty value is a line to fill in by hand.
+        named_votes: one for each section, on an officer's certificate of a roll call.
         corrections: sentences on what officers have changed since the announcement.
         remarks: sentences on what they have added after the result.
         small_print: the heading of the small print below the signatures.
@@ -32,6 +47,7 @@ class Certificate:
     title: str
     facts: Sequence[tuple[str, str]]
     sections: Sequence[Section]
+    named_votes: Sequence[NamedVotes] = ()
     corrections: Sequence[str] = ()
     remarks: Sequence[str] = ()
     small_print: str = ""

@@ -96,7 +96,8 @@ def draft_secret_ballot(client: Client, folder: Path, *, language: str = SOURCE_
     count it. If there is such a draft already, that one is returned.
     """
     with _sample_roll(client, folder):
-        taken = {election.name for election in client.list_elections(page_size=_PAGE_SIZE)}
+        elections = client.list_elections(page_size=_PAGE_SIZE, past_decisions=False)
+        taken = {election.name for election in elections}
         if drafts := _secret_drafts(folder, taken):
             return drafts[0].file
         gettext = translations(language).gettext
@@ -158,7 +159,7 @@ def _sample_roll(client: Client, folder: Path) -> Generator[None]:
 
 def _open_election(client: Client, folder: Path, language: str) -> str:
     """Return the name of the open practice election. It is announced first if there is none."""
-    elections = client.list_elections(page_size=_PAGE_SIZE)
+    elections = client.list_elections(page_size=_PAGE_SIZE, past_decisions=False)
     for election in elections:
         is_open = election.state == ElectionState.OPEN
         if is_practice(election.groups) and is_open and not election.sealed:
@@ -186,7 +187,7 @@ def end(client: Client, folder: Path) -> None:
     for draft in client.list_drafts():
         if _is_practice_draft(client, draft.name):
             _check_action(client.drop_draft(draft.name, replaces=draft.definition_hash).outcome)
-    elections = client.list_elections(page_size=_PAGE_SIZE)
+    elections = client.list_elections(page_size=_PAGE_SIZE, past_decisions=False)
     for setup in _secret_drafts(folder, {election.name for election in elections}):
         _check_action(setups.thaw(client, setup, discard=True).outcome)
     for election in elections:

@@ -92,7 +92,7 @@ def affected_by(client: Client, restores: Sequence[Restore]) -> list[Election]:
     """Return the elections that these restores affect, by their end, without meetings' votes."""
     elections = [
         election
-        for election in client.list_elections()
+        for election in client.list_elections(past_decisions=False)
         if election.restore in restores and not election.meeting
     ]
     return sorted(elections, key=lambda election: election.end_time.seconds)

@@ -9,7 +9,7 @@ Rule 5. A display name stands for a person only if no namesake has it. The login
         shows that there was one: the command that erased `Ann Lee` may be being repeated.
 """
 
-from collections.abc import Collection, Generator, Iterator, Sequence
+from collections.abc import Collection, Generator, Iterable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, replace
 from enum import StrEnum
@@ -40,6 +40,7 @@ from quorate_office.store.locks import is_shared
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, name_key, tidy
 from quorate_proto.signing.erasure import MAX_LISTED, MAX_SPELLINGS
 from quorate_proto.signing.name_search import without_serial
+from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.roll_pb2 import Mention, Obstacle, PlanErasureResponse, Voter
 
 _PAGE_SIZE = 1000
@@ -268,11 +269,10 @@ class Eraser:
 
         traces = Traces(login, names={login: None})
         traces.note(nodes.display_name, number=nodes.number)
-        elections = self._client.list_elections(page_size=_PAGE_SIZE)
-        electorates = {election.electorate for election in elections if election.electorate}
-        for electorate in electorates:  # its letters and tables have numbers of their own
-            for entry in self._client.list_entries(electorate, names=[login]):
-                traces.note(number=entry.number)
+        elections = self._client.list_elections(page_size=_PAGE_SIZE, past_decisions=False)
+        # An electorate's letters and tables have numbers of their own.
+        for number in nodes.entry_numbers or self._entry_numbers(login, elections):
+            traces.note(number=number)
 
         identifiers = _identifiers([nodes, *roll]) | traces.numbers
         has_sealed = any(election.sealed for election in elections)
@@ -287,6 +287,13 @@ class Eraser:
         if spellings:
             nodes = self._client.plan_erasure(login, spellings=spellings[:MAX_SPELLINGS])
         return _Survey(nodes, own_files, traces)
+
+    def _entry_numbers(self, login: str, elections: Iterable[Election]) -> Iterator[int]:
+        """Yield a person's numbers in the electorates. Older nodes do not put them in the plan."""
+        electorates = {election.electorate for election in elections if election.electorate}
+        for electorate in electorates:
+            for entry in self._client.list_entries(electorate, names=[login]):
+                yield entry.number
 
     def _remnants_in_files(self, survey: _Survey, skip: Collection[Path] = ()) -> list[Remnant]:
         heads, unread = read_heads(self._folders, self._code_lists)

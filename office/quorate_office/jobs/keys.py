@@ -84,7 +84,7 @@ class KeySweeper:
 
     def _elections(self, client: Client, local_ids: set[bytes]) -> Iterator[tuple[bytes, bool]]:
         """Yield the key's id of each sealed election that may be ours, and whether it is over."""
-        for listed in client.list_elections(page_size=_PAGE_SIZE):
+        for listed in client.list_elections(page_size=_PAGE_SIZE, past_decisions=False):
             election_hash = listed.sealed
             if not election_hash or listed.meeting or self._is_foreign(election_hash, local_ids):
                 continue

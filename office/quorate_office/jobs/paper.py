@@ -53,7 +53,7 @@ def follow_up(client: Client, folder: Path, mailer: Callable[[], Mailer]) -> Non
 def _register_new_polls(client: Client, codes: CodeList) -> None:
     """Give a row to each election that takes marks now, and has none yet."""
     registered = {subject for subject, _ in codes.store.query(_UNSETTLED)}
-    for election in client.list_elections(page_size=_PAGE_SIZE):
+    for election in client.list_elections(page_size=_PAGE_SIZE, past_decisions=False):
         is_marking = election.paper.awaited or election.state == ElectionState.OPEN
         if election.HasField("paper") and is_marking and subject_of(election) not in registered:
             Poll.of(client, codes, election.name).register()

@@ -37,7 +37,7 @@ def followed(elections: Iterable[Election]) -> list[str]:
 
 def sample(client: Client, folder: Path) -> None:
     """Add the present turnout of the open elections to their histories."""
-    for name in followed(client.list_elections(page_size=_PAGE_SIZE)):
+    for name in followed(client.list_elections(page_size=_PAGE_SIZE, past_decisions=False)):
         record(folder, client.get_election_details(name, as_officer=True))
 
 

@@ -437,7 +437,7 @@ def under_way(client: Client) -> list[Election]:
     """
     elections = [
         election
-        for election in client.list_elections(page_size=1000)
+        for election in client.list_elections(page_size=1000, past_decisions=False)
         if election.state in _CURRENT and not election.meeting
     ]
     for meeting in unended_meetings(client):

@@ -5,6 +5,7 @@ from datetime import UTC, tzinfo
 from typing import NamedTuple
 
 from quorate_client import Client, Meeting, MeetingVote, SealedElection, VoteState
+from quorate_counting.publishing.certificate import NamedVotes
 from quorate_counting.publishing.corrections import (
     describe_corrections,
     describe_dispute,
@@ -18,11 +19,13 @@ from quorate_counting.publishing.verdict import announcement, quorum_reasons
 from quorate_counting.questions import Question
 from quorate_counting.result import Result
 from quorate_office.agenda_numbers import vote_numbers
+from quorate_office.elections.roll_call import RollCall
 from quorate_office.i18n import format_time, translations
 from quorate_office.letters.agenda import AgendaItem, one_line
 from quorate_office.letters.mailing import Mailing, local_time
 from quorate_office.letters.meeting_changes import Passage
 from quorate_office.letters.wording import Wording
+from quorate_office.named_votes import describe_roll_call
 from quorate_office.publishing import describe_irregularities, find_publication
 from quorate_office.sealed.restored import REASON
 
@@ -41,21 +44,33 @@ class ItemResult(NamedTuple):
 
 
 def describe_election(
-    publication: Publication, language: str, zone: tzinfo | None = UTC
+    publication: Publication,
+    language: str,
+    zone: tzinfo | None = UTC,
+    roll_call: RollCall | None = None,
 ) -> list[str]:
     """Return paragraphs: each question with its outcome, and what else is published."""
     gettext = translations(language).gettext
     paragraphs: list[str] = []
-    for question, result in publication.counted:
+    named_votes = describe_roll_call(roll_call, publication, gettext, one_line)
+    for index, (question, result) in enumerate(publication.counted):
         question_text = "\n".join(one_line(line) for line in question.text.splitlines())
         outcome = _outcome(publication, question, result, gettext)
         paragraphs.append(f"{question_text}\n{outcome}".strip())
+        if named_votes:
+            paragraphs.append(_named_votes(named_votes[index], language))
     if remarks := _remarks(publication, language, zone):
         paragraphs.append("\n".join(remarks))
     notes = [*publication.about_sealed[FOOTER_LINES:], *_notes(publication, gettext)]
     if last_paragraph := "\n".join(one_line(note) for note in notes):
         paragraphs.append(last_paragraph)
     return paragraphs
+
+
+def _named_votes(votes: NamedVotes, language: str) -> str:
+    colon = Wording(language).plain("colon")
+    lines = [f"{answer}{colon} {voters}" for answer, voters in votes.lines]
+    return votes.note or "\n".join([votes.heading, *lines])
 
 
 def read_results(client: Client, meeting: Meeting) -> list[ItemResult]:

@@ -23,6 +23,7 @@ from quorate_client.errors import local_error
 from quorate_counting.definition import LASTING_CODES, Definition
 from quorate_counting.publishing.publication import Publication
 from quorate_office.election_toml import read_election_file
+from quorate_office.elections.roll_call import RollCall
 from quorate_office.letters.mailing import (
     LetterElection,
     election_from_cluster,
@@ -32,6 +33,7 @@ from quorate_office.letters.recipients import AddressBook, Only
 from quorate_office.mail.meeting_mail import MeetingMail, find_meeting_mail
 from quorate_office.mail.participation import Participation, logins_of, meeting_participation
 from quorate_office.mail.queue import Kind
+from quorate_office.named_votes import find_roll_call
 from quorate_office.publishing import fetch_publication
 from quorate_office.refusal import require_no_paper_awaited, require_reviewed
 from quorate_office.roll.credentials import CodeList, Letter
@@ -58,6 +60,7 @@ class Audience:
         changes: what a correction reports, as `digest_ballot_changes` names it.
         meeting: what a mail about a meeting says, and to whom it is limited.
         participation: who has voted, for a result. Until `with_participation`, it names nobody.
+        roll_call: who voted how, for the result of a roll call.
     """
 
     election: LetterElection
@@ -73,6 +76,7 @@ class Audience:
     changes: str = ""
     meeting: MeetingMail | None = None
     participation: Participation | None = None
+    roll_call: RollCall | None = None
 
     @property
     def readers(self) -> frozenset[str] | None:
@@ -157,6 +161,7 @@ def _results_subject(client: Client, name: str, election: Election, language: st
         publication=publication,
         sealed=sealed,
         participation=Participation(voted=frozenset() if may_know else None),
+        roll_call=find_roll_call(client, publication, whole=False),
     )
 
 

@@ -15,6 +15,7 @@ from markupsafe import Markup
 from quorate_common.messages import Message
 from quorate_counting.display import visible
 from quorate_counting.publishing.publication import Publication
+from quorate_office.elections.roll_call import RollCall
 from quorate_office.i18n import translations
 from quorate_office.letters.mailing import LetterElection, Mailing
 from quorate_office.letters.meeting_changes import Passage
@@ -97,6 +98,7 @@ class Composer:
         colour: the organisation's colour, if it has chosen one.
         news: a meeting's changes or results.
         participation: who has voted, for a result.
+        roll_call: who voted how, for the result of a roll call.
     """
 
     def __init__(  # noqa: PLR0913 - all that a mail is made of
@@ -111,6 +113,7 @@ class Composer:
         colour: str = "",
         news: News | None = None,
         participation: Participation | None = None,
+        roll_call: RollCall | None = None,
     ) -> None:
         if mailing.ballot is None:
             raise ValueError("mail is about one election")
@@ -122,6 +125,7 @@ class Composer:
         self._kind = kind
         self._publication = publication
         self._participation = participation
+        self._roll_call = roll_call
         self._wording = Wording(language)
         self._text = cache(self._wording.plain)  # most texts are the same for every voter
         self._title = one_line(self._election.title or self._election.name)
@@ -141,7 +145,9 @@ class Composer:
     def _detail_paragraphs(self) -> list[str]:
         """Return the paragraphs between the news and the button, the same for all voters."""
         if self._publication:
-            return describe_election(self._publication, self.language, self._mailing.zone)
+            return describe_election(
+                self._publication, self.language, self._mailing.zone, self._roll_call
+            )
         if self._election.meeting:
             return self._meeting_paragraphs()
         return [*_corrections(self._election, self.language), *self._period()]

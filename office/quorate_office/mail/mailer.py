@@ -215,6 +215,7 @@ class Mailer(Carrier, Reminders, Tracking):
             colour=colour,
             news=news,
             participation=subject.participation,
+            roll_call=subject.roll_call,
         )
 
     def check_account(self, plan: Plan) -> None:

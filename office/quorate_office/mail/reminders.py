@@ -149,7 +149,8 @@ def _is_under_way(queue: MailQueue, note: Note) -> bool:
 
 def _states(client: Client, names: Collection[str]) -> dict[str, int]:
     """Return the elections' states by name. A meeting counts as OPEN until it is due to begin."""
-    states: dict[str, int] = {election.name: election.state for election in client.list_elections()}
+    elections = client.list_elections(past_decisions=False)
+    states: dict[str, int] = {election.name: election.state for election in elections}
     if any(name not in states for name in names):
         for meeting in unended_meetings(client):
             is_past = 0 < meeting.starts_us <= time.time() * 1e6

@@ -41,7 +41,7 @@ def audit_meeting(client: Client, name: str) -> list[str]:
     if not log.is_complete:
         findings.append("the audit log does not have the root that nodes report")
     if any(vote.draft.secret and vote.takes_paper for vote in opened):
-        log = with_election_names(log, sealed_names(client.list_elections()))
+        log = with_election_names(log, sealed_names(client.list_elections(past_decisions=False)))
     signed = [row for row in log.actions if row.signed and not row.error]
     for vote, entitled in zip(opened, entitled_sets, strict=True):
         rows = _rows_for(vote, signed)

@@ -380,7 +380,7 @@ def named_officers(client: Client, meeting: Meeting, log: AuditLog) -> list[Audi
     """Return one row for each named officer who acted on the meeting or on one of its votes."""
     names = {meeting.name, *(vote.name for vote in meeting.votes)}
     if any(vote.draft.secret for vote in meeting.votes):
-        log = with_election_names(log, sealed_names(client.list_elections()))
+        log = with_election_names(log, sealed_names(client.list_elections(past_decisions=False)))
     rows = dict[str, AuditLogEntry]()
     for row in log.actions:
         if row.officer and not row.error and row.object.get("name") in names:

@@ -94,7 +94,7 @@ def member_overview(client: Client, codes: CodeList, folder: Path, login: str) -
     member = get_member(client, codes, login)
     login = member.login_id
     directory = Directory(client, codes)
-    all_elections = client.list_elections(page_size=_PAGE_SIZE)
+    all_elections = client.list_elections(page_size=_PAGE_SIZE, past_decisions=False)
     traits = _list_traits(directory, folder, all_elections)
 
     latecomers = find_latecomers(client, [login])
@@ -126,7 +126,7 @@ def new_member_overview(
     """Return the overview for adding a member. Raises NotFound if the attempt is gone."""
     directory = Directory(client, codes)
     attempt = sign_in.get_attempt(codes, attempt_id) if attempt_id else None
-    elections = client.list_elections(page_size=_PAGE_SIZE)
+    elections = client.list_elections(page_size=_PAGE_SIZE, past_decisions=False)
     return MemberOverview(traits=_list_traits(directory, folder, elections), attempt=attempt)
 
 
@@ -148,7 +148,8 @@ def _list_traits(directory: Directory, folder: Path, elections: Sequence[Electio
 
 def frozen_until(client: Client, folder: Path) -> datetime | None:
     """Return when the last sealed election that freezes the roll ends, in UTC without a zone."""
-    return _last_freeze_end(client, folder, client.list_elections(page_size=_PAGE_SIZE))
+    elections = client.list_elections(page_size=_PAGE_SIZE, past_decisions=False)
+    return _last_freeze_end(client, folder, elections)
 
 
 def _last_freeze_end(

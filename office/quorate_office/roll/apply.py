@@ -373,7 +373,7 @@ def open_elections(client: Client, moved: AbstractSet[str]) -> Iterator[str]:
     """
     if not moved:
         return
-    for election in client.list_elections(page_size=_PAGE_SIZE):
+    for election in client.list_elections(page_size=_PAGE_SIZE, past_decisions=False):
         follows_roll = election.state == ElectionState.OPEN and not election.electorate
         if follows_roll and moved & set(election.groups):
             yield election.name
@@ -439,7 +439,7 @@ def _removal_times(client: Client) -> dict[int, datetime]:
 
 
 def _unfinished_elections(client: Client) -> Iterator[Election]:
-    for election in client.list_elections(page_size=_PAGE_SIZE):
+    for election in client.list_elections(page_size=_PAGE_SIZE, past_decisions=False):
         if election.state in CURRENT_STATES or election.paper.awaited:
             yield election
 

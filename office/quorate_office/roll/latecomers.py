@@ -33,7 +33,7 @@ def find_latecomers(client: Client, logins: Iterable[str]) -> list[Latecomers]:
         return []
     latecomers = list[Latecomers]()
     with suppress(NotDone, NotFound):
-        for election in client.list_elections(page_size=_PAGE_SIZE):
+        for election in client.list_elections(page_size=_PAGE_SIZE, past_decisions=False):
             has_fixed_voters = election.sealed or election.electorate
             if not has_fixed_voters or election.state not in CURRENT_STATES:
                 continue
@@ -56,7 +56,7 @@ def kept_ballots(client: Client, login: str, *, group: str | None = None) -> lis
     with suppress(NotDone, NotFound):
         voter = client.get_voter(login)
         group = voter.group if group is None else group
-        for election in client.list_elections(page_size=_PAGE_SIZE):
+        for election in client.list_elections(page_size=_PAGE_SIZE, past_decisions=False):
             if election.state not in CURRENT_STATES or election.meeting or group in election.groups:
                 continue
             if _has_ballot(client, election, login, voter, counts_cast=bool(group)):

@@ -39,7 +39,7 @@ def check_renewal(client: Client, election: str, groups: Collection[str]) -> Non
         is_other = meeting.name != election and meeting.name not in unaffected
         if is_other and not set(meeting.groups).isdisjoint(groups):
             raise _in_the_way(meeting.name)
-    for other in client.list_elections(page_size=_PAGE_SIZE):
+    for other in client.list_elections(page_size=_PAGE_SIZE, past_decisions=False):
         if other.state not in CURRENT_STATES or set(other.groups).isdisjoint(groups):
             continue
         if other.name in unaffected or other.meeting in unaffected:
@@ -103,7 +103,7 @@ def replace_unused_codes(client: Client, codes: CodeList) -> list[str]:
 def _turnouts_with_lasting_codes(client: Client, other_electorates: set[bytes]) -> list[_Turnout]:
     """Return who has voted in each current election. Raises LocalError if one freezes the roll."""
     turnouts = list[_Turnout]()
-    for election in client.list_elections(page_size=_PAGE_SIZE):
+    for election in client.list_elections(page_size=_PAGE_SIZE, past_decisions=False):
         if election.state not in CURRENT_STATES or election.electorate in other_electorates:
             continue
         if election.sealed and not election.electorate:

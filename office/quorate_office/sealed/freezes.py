@@ -24,7 +24,7 @@ _CURRENT = {ElectionState.OPEN, ElectionState.ANNOUNCED}
 
 def frozen_until(client: Client, folder: Path) -> datetime | None:
     """Return the end of the last sealed election that freezes the roll, announced or not."""
-    elections = list(client.list_elections())
+    elections = list(client.list_elections(past_decisions=False))
     ends = list[datetime]()
     for election in elections:
         if election.sealed and not election.electorate and election.state in _CURRENT:

@@ -9,7 +9,7 @@ def unfinished_sealed_elections(client: Client) -> list[Definition]:
 
     One that survived a restore is left out: it needs neither this CA nor these receipt keys.
     """
-    sealed = [summary for summary in client.list_elections() if summary.sealed]
+    sealed = [summary for summary in client.list_elections(past_decisions=False) if summary.sealed]
     finished_stages = (SealedStage.FINAL, SealedStage.ANNULLED)
     stages_with_board = (SealedStage.OPENING, SealedStage.COUNTED, SealedStage.PROVISIONAL)
     unfinished = []

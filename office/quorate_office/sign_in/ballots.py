@@ -89,7 +89,7 @@ def current_names(client: Client) -> list[str]:
     """Return the names of meetings, and of open, coming and recent elections, in that order."""
     now = time.time()
     ranked: list[tuple[int, float, str]] = []
-    for election in client.list_elections(page_size=PAGE_SIZE):
+    for election in client.list_elections(page_size=PAGE_SIZE, past_decisions=False):
         end_s = election.end_time.seconds
         if not election.meeting and end_s > now - RECENT_S:
             rank = _STATE_RANKS.get(ElectionState(election.state), _ENDED_RANK)

@@ -152,7 +152,7 @@ class Deliverer:
         """Return the titles that anybody may read, by name. Raises QuorateError."""
         client, _ = self._ensure_open()
         titles: dict[str, str] = {}
-        for election in client.list_elections(page_size=ballots.PAGE_SIZE):
+        for election in client.list_elections(page_size=ballots.PAGE_SIZE, past_decisions=False):
             if not election.members_only and not election.meeting:
                 titles[election.name] = election.title
         for meeting in unended_meetings(client):

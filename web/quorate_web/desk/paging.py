@@ -32,20 +32,20 @@ def paginate(ctx: DeskContext, rows: Sequence[T]) -> TablePage[T]:
 
 
 def fetch_page(
-    ctx: DeskContext, fetch: Callable[[int, int], tuple[Sequence[T], int]]
+    ctx: DeskContext, fetch: Callable[[int, int], tuple[Sequence[T], int]], size: int = ROWS_SHOWN
 ) -> TablePage[T]:
     """Like `paginate`. `fetch` gets an offset and a limit, and returns those rows and the total."""
     requested = ctx.query("page")[:_MAX_PAGE_DIGITS]
     number = max(1, int(requested)) if requested.isdecimal() else 1
-    rows, total = fetch((number - 1) * ROWS_SHOWN, ROWS_SHOWN)
-    last = max(1, math.ceil(total / ROWS_SHOWN))
+    rows, total = fetch((number - 1) * size, size)
+    last = max(1, math.ceil(total / size))
     if number > last:
         number = last
-        rows, total = fetch((last - 1) * ROWS_SHOWN, ROWS_SHOWN)
+        rows, total = fetch((last - 1) * size, size)
     return TablePage(rows, number, last, total)
 
 
 async def current_elections(ctx: DeskContext) -> list[Election]:
     """Return the elections that are open or will open."""
-    elections = ctx.client.list_elections(page_size=PAGE_SIZE)
+    elections = ctx.client.list_elections(page_size=PAGE_SIZE, past_decisions=False)
     return [election async for election in elections if election.state in CURRENT]

@@ -13,6 +13,7 @@ from quorate_cli.output.results import require_available
 from quorate_client.files.io import write_file
 from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH
 from quorate_office.code_count import count_in_folder
+from quorate_office.named_votes import find_roll_call
 from quorate_office.publishing import fetch_publication, with_tellers, write_certificate
 
 
@@ -59,6 +60,7 @@ def certificate(  # noqa: PLR0913 - one argument per option
 
     It has the dates, the electorate, the turnout, each question's rules and result, the hashes and
     lines for signatures. In the folder where paper ballots were counted, it names the tellers.
+    An officer's certificate of a roll call says who voted how.
     In a hosted desk's folder, it says how many codes that desk showed or redirected.
     Open the file in a browser to print it or to save it as a PDF.
 
@@ -73,12 +75,16 @@ def certificate(  # noqa: PLR0913 - one argument per option
         publication = fetch_publication(client, name, results, language=language_tag)
         publication = with_tellers(client, Path(), publication)
         code_count = count_in_folder(client, Path(), name)
+        profile = settings.profile()
+        is_officer = profile.lab or bool(profile.officers)
+        roll_call = find_roll_call(client, publication, whole=True) if is_officer else None
     page = write_certificate(
         publication,
         organisation=organisation,
         language=language_tag,
         zone=None if zone is None else ZoneInfo(zone),
         code_count=code_count,
+        roll_call=roll_call,
     )
     if to is None:
         console.print_bytes(page)

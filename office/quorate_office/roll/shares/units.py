@@ -174,7 +174,7 @@ def _counting_by_unit(client: Client) -> Iterator[str]:
     for meeting in client.list_meetings():
         if meeting.state == MeetingState.OPEN:
             yield meeting.name
-    for election in client.list_elections(page_size=_PAGE_SIZE):
+    for election in client.list_elections(page_size=_PAGE_SIZE, past_decisions=False):
         is_current = election.state in {ElectionState.ANNOUNCED, ElectionState.OPEN}
         if (is_current or election.paper.awaited) and not election.meeting:
             details = client.get_election_details(election.name, as_officer=True)

@@ -15,6 +15,7 @@ from starlette.responses import JSONResponse, Response
 from quorate_client import ElectionDetails, GetResultsOutcome, LocalError
 from quorate_client.validation import from_microseconds
 from quorate_counting.decision import runoff_candidates, runoff_question
+from quorate_counting.publishing.certificate import NamedVotes
 from quorate_counting.publishing.percentages import percentage
 from quorate_counting.publishing.rule_wording import describe_withdrawal
 from quorate_counting.publishing.sections import Section, sections
@@ -32,10 +33,13 @@ from quorate_office.roll.directory import Member
 from quorate_office.roll.shares.units import weight_unit
 from quorate_office.sealed.election_key import ElectionKey
 from quorate_proto.signing.encoding import to_base64
+from quorate_proto.v1.election_pb2 import Decision
 from quorate_web.desk.elections.code_count import CodeCountCard, code_count_card
 from quorate_web.desk.elections.election_form import usual_end
 from quorate_web.desk.elections.progress import progress_page
+from quorate_web.desk.elections.register import number_of
 from quorate_web.desk.elections.relay_state import progress_of, relay_of, trustee_page_hash
+from quorate_web.desk.elections.results import read_named_votes
 from quorate_web.desk.elections.status import ElectionStatus, read_status
 from quorate_web.desk.elections.turnout_chart import TurnoutChart, turnout_chart
 from quorate_web.desk.fields import FieldError, format_timestamp
@@ -89,6 +93,8 @@ class ElectionPage(Page):
 
     election_status: ElectionStatus
     title: str
+    decision: Decision | None
+    """Its number in the register."""
     voting_site: str
     auditors_link: str = field(repr=False)
     public_link: PublicLink | None
@@ -135,6 +141,8 @@ class ElectionPage(Page):
     # After the count
     outcomes: Sequence[Section]
     remarks: Sequence[str]
+    named_votes: Sequence[NamedVotes]
+    """For each outcome of a roll call, who voted how."""
     runoff: RunoffOffer | None
     preflight: Card | None
     """The checks before the run-off opens."""
@@ -185,6 +193,7 @@ async def _show(
     page = ElectionPage(
         election_status=status,
         title=await _title(ctx, details),
+        decision=await number_of(ctx, name) if election.is_decision else None,
         voting_site=site,
         auditors_link=await _auditors_link(ctx, status, site),
         public_link=public_link(ctx.desk, name, election.groups) if has_public_link else None,
@@ -214,6 +223,7 @@ async def _show(
         is_stuck=is_stuck,
         outcomes=sections(publication, ctx.gettext) if publication else [],
         remarks=remarks_for(ctx, publication) if publication else [],
+        named_votes=await read_named_votes(ctx, publication, ctx.gettext),
         runoff=await _runoff_offer(ctx, status),
         preflight=await _runoff_preflight(ctx, status, name),
     )

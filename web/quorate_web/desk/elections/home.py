@@ -17,14 +17,17 @@ from quorate_client import (
     NotFound,
     QuorateError,
 )
+from quorate_common.data_format import DataFormat
 from quorate_office.checks.continuous.troubles import Kind, Trouble
 from quorate_office.elections import practice
 from quorate_office.elections.restores import open_restores
 from quorate_office.organisation.settings import Organisation
+from quorate_office.register import new_year_offset_s
 from quorate_office.sealed.election_files import unannounced_elections
 from quorate_office.sealed.restored import held_elections
 from quorate_proto.v1.election_pb2 import Election, Restore
 from quorate_proto.v1.office_pb2 import Draft, RollFreeze
+from quorate_proto.v1.roll_pb2 import GetRollHeadResponse
 from quorate_web.desk.continuous_checks import TroubleReport, current_troubles, report_troubles
 from quorate_web.desk.elections.freezes import orphaned_freezes
 from quorate_web.desk.elections.status import ElectionStatus, read_status
@@ -40,6 +43,10 @@ from quorate_web.server.page import Page
 
 MAX_DETAILED = 12
 """Elections that are shown with their next step. Each costs a few calls; the rest are listed."""
+MAX_DECISIONS = 6
+"""Decisions that are shown, apart from the elections. The register has all."""
+LATEST_DECISIONS = 2
+"""So many are shown even if they are finished."""
 SECOND_CHANCE_S = 2.0
 """How long to wait for the elections when no majority seems to be there."""
 _NO_MAJORITY = {Kind.NO_VOTING, Kind.CUT_OFF}
@@ -58,6 +65,8 @@ class HomePage(Page):
     detailed: Sequence[ElectionStatus]
     """The most urgent elections."""
     others: Sequence[Election]
+    decisions: Sequence[ElectionStatus]
+    """The unfinished decisions, and the latest."""
     state_names: Mapping[int, str]
     drafts: Sequence[Draft]
     setups: Sequence[tuple[str, str]]
@@ -123,6 +132,7 @@ async def _home_page(
     statuses = await asyncio.gather(
         *(_status(ctx, election) for election in elections[:MAX_DETAILED])
     )
+    roll_head = await ctx.client.get_roll_head()
     has_members = await _has_members(ctx)
     if not has_members:  # there is nothing to lose yet
         troubles = _without(troubles, {Kind.NO_BACKUP})
@@ -131,10 +141,11 @@ async def _home_page(
     return HomePage(
         detailed=[status for status in statuses if status is not None],
         others=elections[MAX_DETAILED:],
+        decisions=await _decisions(ctx, announced, roll_head),
         state_names={state.value: state.name for state in ElectionState},
         drafts=drafts,
         setups=unannounced_elections(ctx.desk.folder, announced_names),
-        meetings=await _current_meetings(ctx),
+        meetings=await _current_meetings(ctx, roll_head),
         has_members=has_members,
         is_nameless=not ctx.desk.organisation.name and not settings_error,
         trouble=await report_troubles(ctx, troubles),
@@ -160,20 +171,23 @@ def _settings_error(ctx: DeskContext) -> Text | None:
 async def list_elections(ctx: DeskContext) -> Sequence[Election]:
     """Return the running elections by their end, and then the others, the latest first.
 
-    The votes of meetings are left out.
+    Decisions and the votes of meetings are left out.
     """
     return _by_urgency(ctx, await _announced(ctx))
 
 
 async def _announced(ctx: DeskContext) -> list[Election]:
-    return [election async for election in ctx.client.list_elections(page_size=PAGE_SIZE)]
+    return [
+        election
+        async for election in ctx.client.list_elections(page_size=PAGE_SIZE, past_decisions=False)
+    ]
 
 
 def _by_urgency(ctx: DeskContext, announced: Sequence[Election]) -> Sequence[Election]:
     is_practising = practice.is_running(ctx.desk.folder)
 
     def is_listed(election: Election) -> bool:
-        if election.meeting:
+        if election.meeting or election.is_decision:
             return False
         if practice.is_practice(election.groups):
             # A confirmed result cannot be annulled, so it outlasts the practice.
@@ -190,8 +204,22 @@ def _urgency(election: Election) -> tuple[int, int]:
     return 1, -ends_us
 
 
-async def _current_meetings(ctx: DeskContext) -> list[MeetingSummary]:
-    roll_head = await ctx.client.get_roll_head()
+async def _decisions(
+    ctx: DeskContext, announced: Sequence[Election], roll_head: GetRollHeadResponse
+) -> list[ElectionStatus]:
+    if roll_head.data_format < DataFormat.V9:  # older nodes have no register
+        return []
+    unfinished = [election for election in announced if election.is_decision]
+    names = [election.name for election in sorted(unfinished, key=_urgency)]
+    offset_s = new_year_offset_s(ctx.desk.organisation.time_zone)
+    latest = await ctx.client.list_decisions(page_size=LATEST_DECISIONS, utc_offset_s=offset_s)
+    names += [decision.name for decision in latest.decisions if decision.name not in names]
+    return await asyncio.gather(*(read_status(ctx, name) for name in names[:MAX_DECISIONS]))
+
+
+async def _current_meetings(
+    ctx: DeskContext, roll_head: GetRollHeadResponse
+) -> list[MeetingSummary]:
     if not roll_head.takes_details:  # older nodes have no meetings
         return []
     meetings = ctx.client.list_meetings()

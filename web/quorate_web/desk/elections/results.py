@@ -1,17 +1,19 @@
 """Desk views of a published result: in full, and as a certificate."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 
 from starlette.responses import Response
 
 from quorate_client.validation import from_microseconds
-from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH, Certificate
+from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH, Certificate, NamedVotes
 from quorate_counting.publishing.certificate import certificate as word_certificate
 from quorate_counting.publishing.code_count import describe_code_count
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sections import Section, sections
+from quorate_counting.publishing.sentences import Translate
+from quorate_office.named_votes import describe_roll_call, find_roll_call
 from quorate_office.publishing import find_publication, with_tellers
 from quorate_web.desk.elections.code_count import read_disclosed
 from quorate_web.desk.request import DeskContext, desk_page
@@ -81,13 +83,25 @@ async def certificate(ctx: DeskContext) -> Response:
     gettext = localizer.catalogue.gettext
     disclosed = await read_disclosed(ctx, name)
     about_codes = describe_code_count(disclosed.code_count, gettext)
+    words = word_certificate(with_names, organisation, format_time, gettext, about_codes)
+    named_votes = await read_named_votes(ctx, publication, gettext, whole=True)
     page = CertificatePage(
         name=name,
-        certificate=word_certificate(with_names, organisation, format_time, gettext, about_codes),
+        certificate=replace(words, named_votes=named_votes),
         written_in=localizer.language,
         organisation=organisation,
     )
     return ctx.render_page(page)
+
+
+async def read_named_votes(
+    ctx: DeskContext, publication: Publication | None, gettext: Translate, *, whole: bool = False
+) -> list[NamedVotes]:
+    """Return who voted how in each question, if this is the result of a roll call."""
+    if publication is None or not publication.definition.roll_call:
+        return []
+    roll_call = await ctx.desk.run(partial(find_roll_call, publication=publication, whole=whole))
+    return describe_roll_call(roll_call, publication, gettext)
 
 
 async def _publication(ctx: DeskContext, name: str, language: str) -> Publication | None:

@@ -19,6 +19,7 @@ from quorate_web.desk.elections import (
     key_holder,
     practice,
     progress,
+    register,
     restored,
     results,
     sealed,
@@ -32,6 +33,9 @@ from quorate_web.desk.elections import (
 _POST = ["POST"]
 ROUTES = [
     Route("/", home.home),
+    Route("/decisions", register.show),
+    Route("/decisions/print", register.printout),
+    Route("/decisions.csv", register.download),
     Route("/turnout", turnout.turnout),
     Route("/turnout/now", turnout.turnout_now),
     Route("/roll/unfreeze", freezes.unfreeze, methods=_POST),

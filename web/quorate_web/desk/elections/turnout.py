@@ -62,7 +62,10 @@ async def turnout_now(ctx: DeskContext) -> Response:
 
 
 async def _turnout_rows(ctx: DeskContext, clock: datetime) -> Sequence[TurnoutRow]:
-    elections = [election async for election in ctx.client.list_elections(page_size=PAGE_SIZE)]
+    elections = [
+        election
+        async for election in ctx.client.list_elections(page_size=PAGE_SIZE, past_decisions=False)
+    ]
     rows = list[TurnoutRow]()
     for name in sampling.followed(elections):
         details = await ctx.client.get_election_details(name, as_officer=True)

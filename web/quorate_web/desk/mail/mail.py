@@ -257,7 +257,7 @@ async def _list_elections(ctx: DeskContext) -> list[Election]:
     """Return the elections that can have mail: the current ones first, then by latest end."""
     elections = [
         election
-        async for election in ctx.client.list_elections(page_size=PAGE_SIZE)
+        async for election in ctx.client.list_elections(page_size=PAGE_SIZE, past_decisions=False)
         if election.state != ElectionState.ANNULLED and not election.meeting
     ]
     elections.sort(key=lambda election: (election.state not in CURRENT, -election.end_time.seconds))

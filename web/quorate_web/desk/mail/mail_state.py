@@ -82,11 +82,12 @@ async def uses_lasting_codes(ctx: DeskContext) -> bool:
     """Return whether to offer codes that last for all elections.
 
     They are offered if the latest real election took them, or the officer wants all options.
+    Decisions do not count.
     """
     elections = [
         election
-        async for election in ctx.client.list_elections(page_size=PAGE_SIZE)
-        if not practice.is_practice(election.groups)
+        async for election in ctx.client.list_elections(page_size=PAGE_SIZE, past_decisions=False)
+        if not practice.is_practice(election.groups) and not election.is_decision
     ]
     if ctx.shows_all:
         return True

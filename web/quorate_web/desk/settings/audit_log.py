@@ -1,7 +1,7 @@
 """The audit log page. Signatures are verified on this machine."""
 
-from collections.abc import Sequence
-from dataclasses import dataclass
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
 from typing import NamedTuple
 
 from starlette.responses import Response
@@ -10,13 +10,10 @@ from quorate_client import AuditLog, AuditLogEntry
 from quorate_client.api.audit_log import log_to_json, sealed_names, with_election_names
 from quorate_proto.signing.encoding import to_base64, to_json
 from quorate_record.action_types import describe_action
-from quorate_web.desk.paging import PAGE_SIZE
+from quorate_web.desk.paging import PAGE_SIZE, TablePage, paginate
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.i18n import Text
 from quorate_web.server.page import Page
-
-MAX_SHOWN = 500
-"""The page shows only the latest actions. The download has all."""
 
 
 class AuditLogRow(NamedTuple):
@@ -28,7 +25,7 @@ class AuditLogRow(NamedTuple):
 
 @dataclass(frozen=True, kw_only=True)
 class AuditLogPage(Page):
-    """The latest actions, and the verdict on the whole log."""
+    """One page of the actions, and the verdict on the whole log."""
 
     template = "desk/settings/log.html"
 
@@ -37,43 +34,61 @@ class AuditLogPage(Page):
     election_name: str
     """The election whose actions are shown, or "" for all."""
     rows: Sequence[AuditLogRow]
-    max_rows: int
+    page: TablePage[AuditLogEntry]
+    invalid_count: int
+    signed_count: int
 
 
 @desk_page
 async def log(ctx: DeskContext) -> Response:
     """Show what officers did, the latest first."""
-    audit_log = await _read_log(ctx)
+    audit_log = await ctx.client.read_audit_log()
+    names = await _sealed_names(ctx)
     election_name = ctx.query("election")
-    actions = [
-        action
-        for action in audit_log.actions
-        if not election_name or action.object.get("name") == election_name
-    ]
+    actions = audit_log.actions
+    if election_name:
+        actions = _about(actions, election_name, names)
+    table = paginate(ctx, actions[::-1])
+    shown = with_election_names(replace(audit_log, actions=table.rows), names)
     page = AuditLogPage(
         audit_log=audit_log,
         fingerprint=to_base64(audit_log.root),
         election_name=election_name,
-        rows=[AuditLogRow(action, _describe(action)) for action in reversed(actions[-MAX_SHOWN:])],
-        max_rows=MAX_SHOWN,
+        rows=[AuditLogRow(action, _describe(action)) for action in shown.actions],
+        page=table,
+        invalid_count=sum(1 for action in audit_log.actions if action.flaw),
+        signed_count=sum(1 for action in audit_log.actions if action.signed),
     )
     return ctx.render_page(page)
+
+
+def _about(
+    actions: Sequence[AuditLogEntry], name: str, names_by_hash: Mapping[str, str]
+) -> list[AuditLogEntry]:
+    """Return the actions on an election. Those on a sealed one have its hash, and no name."""
+    for election_hash, sealed_name in names_by_hash.items():
+        if sealed_name == name:
+            return [
+                action
+                for action in actions
+                if action.object.get("election") == election_hash
+                or action.object.get("name") == name
+            ]
+    return [action for action in actions if action.object.get("name") == name]
 
 
 @desk_page
 async def log_file(ctx: DeskContext) -> Response:
     """Download the whole log, as `quorate log --json` prints it."""
-    audit_log = await _read_log(ctx)
+    audit_log = with_election_names(await ctx.client.read_audit_log(), await _sealed_names(ctx))
     content = to_json(log_to_json(audit_log, audit_log.actions))
     headers = {"Content-Disposition": 'attachment; filename="log.json"'}
     return Response(content, media_type="application/json", headers=headers)
 
 
-async def _read_log(ctx: DeskContext) -> AuditLog:
-    """Return the verified log, with the names of sealed elections filled in."""
-    audit_log = await ctx.client.read_audit_log()
-    elections = [election async for election in ctx.client.list_elections(page_size=PAGE_SIZE)]
-    return with_election_names(audit_log, sealed_names(elections))
+async def _sealed_names(ctx: DeskContext) -> dict[str, str]:
+    elections = await ctx.client.list_elections(page_size=PAGE_SIZE, past_decisions=False)
+    return sealed_names(elections)
 
 
 def _describe(action: AuditLogEntry) -> Text:

@@ -22,6 +22,8 @@ from quorate_web.site.views.last_ballot import advice_on_ballot
 PAGE_SIZE = 1000
 NEXT_S = 3.0
 """A receipt waits this long for the next ballot's name."""
+MAX_PAST_DECISIONS = 3
+"""A board member's list has only the latest of them as cards, so that elections stay in sight."""
 _NOT_OVER = {"OPEN", "ANNOUNCED"}
 
 
@@ -39,6 +41,7 @@ class ElectionRow(NamedTuple):
     on_paper: bool = False
     paper_until: datetime | None = None
     """Set while the count waits for paper ballots."""
+    is_decision: bool = False
 
 
 class NextBallot(NamedTuple):
@@ -58,6 +61,7 @@ class ElectionsPage(Page):
     open_now: Sequence[ElectionRow]
     coming: Sequence[ElectionRow]
     over: Sequence[ElectionRow]
+    earlier_decisions: Sequence[ElectionRow]
     excluded: Sequence[ElectionRow]
     """The elections that were announced before the voter was on the member list."""
     needing_other_code: Sequence[ElectionRow]
@@ -96,6 +100,9 @@ def _elections_page(ctx: RequestContext, listing: _Listing) -> ElectionsPage:
     open_now = [row for row in rows if row.state == "OPEN"]
     coming = [row for row in rows if row.state == "ANNOUNCED"]
     over = [row for row in rows if row.state not in _NOT_OVER]
+    over.sort(key=lambda row: row.ends, reverse=True)
+    earlier_decisions = [row for row in over if row.is_decision][MAX_PAST_DECISIONS:]
+    earlier_names = {row.name for row in earlier_decisions}
     locked = [
         election_row(mine) for mine in listing.needing_other_code if not mine.election.meeting
     ]
@@ -103,7 +110,8 @@ def _elections_page(ctx: RequestContext, listing: _Listing) -> ElectionsPage:
         meetings=listing.meetings,
         open_now=sorted(open_now, key=lambda row: row.ends),
         coming=sorted(coming, key=lambda row: row.opens),
-        over=sorted(over, key=lambda row: row.ends, reverse=True),
+        over=[row for row in over if row.name not in earlier_names],
+        earlier_decisions=earlier_decisions,
         excluded=excluded,
         needing_other_code=[row for row in locked if row.state in _NOT_OVER],
         is_signed_in=bool(ctx.signed_in),
@@ -198,4 +206,5 @@ def election_row(mine: MyElection) -> ElectionRow:
         ends=election.end_time.ToDatetime(UTC),
         on_paper=mine.on_paper,
         paper_until=election.paper.deadline.ToDatetime(UTC) if election.paper.awaited else None,
+        is_decision=election.is_decision,
     )

@@ -1,0 +1,129 @@
+"""The register of decisions: to search, to print, and as a file."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from zoneinfo import ZoneInfo
+
+from starlette.responses import Response
+
+from quorate_client import Client
+from quorate_office import register
+from quorate_office.register import Record, Selection
+from quorate_proto.v1.election_pb2 import Decision
+from quorate_web.desk.paging import TablePage, fetch_page
+from quorate_web.desk.request import DeskContext, desk_page
+from quorate_web.server.page import Page
+
+DECISIONS_SHOWN = 10
+"""Decisions on one page. Each costs a few calls."""
+_YEAR_DIGITS = 4
+
+
+@dataclass(frozen=True, kw_only=True)
+class RegisterPage(Page):
+    """One page of the decisions that match, the latest first."""
+
+    template = "desk/elections/register.html"
+
+    page: TablePage[Decision]
+    records: Sequence[Record]
+    labels: Mapping[str, str]
+    selection: Selection
+    years: Sequence[int]
+
+
+@dataclass(frozen=True, kw_only=True)
+class PrintedRegisterPage(Page):
+    """All decisions that match, the oldest first."""
+
+    template = "desk/elections/register_print.html"
+
+    records: Sequence[Record]
+    labels: Mapping[str, str]
+    selection: Selection
+    written_in: str
+    """The register's language. The page around it is in the officer's."""
+    times: Mapping[object, str]
+    """The decisions' times, as that language writes them."""
+    organisation: str
+
+
+@desk_page
+async def show(ctx: DeskContext) -> Response:
+    """Show the latest decisions, or those of a year or a search."""
+
+    def read(client: Client) -> RegisterPage:
+        selection = _selection(ctx, client)
+        years = list[int]()
+
+        def fetch(skip: int, size: int) -> tuple[Sequence[Decision], int]:
+            listed = register.list_page(client, selection, skip, size)
+            years[:] = listed.years
+            return listed.decisions, listed.count
+
+        page = fetch_page(ctx, fetch, DECISIONS_SHOWN)
+        return RegisterPage(
+            page=page,
+            records=[
+                register.read_record(client, decision, ctx.language, whole=False)
+                for decision in page.rows
+            ],
+            labels=register.labels(ctx.language),
+            selection=selection,
+            years=years,
+        )
+
+    return ctx.render_page(await ctx.desk.run(read))
+
+
+@desk_page
+async def printout(ctx: DeskContext) -> Response:
+    """Show all decisions of a year or a search on one page, to print."""
+    language = ctx.document_language
+    localizer = ctx.site.renderer.localizers[language]
+
+    def read(client: Client) -> PrintedRegisterPage:
+        selection = _selection(ctx, client)
+        decisions = register.list_all(client, selection)
+        records = [register.read_record(client, decision, language) for decision in decisions]
+        times = [record.opened for record in records]
+        times += [record.closed for record in records if record.closed is not None]
+        return PrintedRegisterPage(
+            records=records,
+            labels=register.labels(language),
+            selection=selection,
+            written_in=language,
+            times={time: localizer.format_short(time) for time in times},
+            organisation=ctx.desk.organisation.name,
+        )
+
+    return ctx.render_page(await ctx.desk.run(read))
+
+
+@desk_page
+async def download(ctx: DeskContext) -> Response:
+    """Download all decisions of a year or a search as CSV."""
+    language = ctx.document_language
+    zone = ZoneInfo(ctx.zone)
+    text = await ctx.desk.run(
+        lambda client: register.as_csv(client, _selection(ctx, client), language, zone)
+    )
+    content = text.encode("utf-8-sig")  # Excel recognises UTF-8 only by its byte order mark.
+    headers = {"Content-Disposition": 'attachment; filename="decisions.csv"'}
+    return Response(content, media_type="text/csv", headers=headers)
+
+
+async def number_of(ctx: DeskContext, name: str) -> Decision | None:
+    """Return the place of a decision in the register."""
+    offset_s = register.new_year_offset_s(ctx.desk.organisation.time_zone)
+    listed = await ctx.client.list_decisions(name=name, utc_offset_s=offset_s)
+    return listed.decisions[0] if listed.decisions else None
+
+
+def _selection(ctx: DeskContext, client: Client) -> Selection:
+    """Return what the page's address asks for. Call it in a thread."""
+    written_year = ctx.query("year")
+    is_year = written_year.isdecimal() and len(written_year) == _YEAR_DIGITS
+    year = int(written_year) if is_year else 0
+    zone = ctx.desk.organisation.time_zone
+    return register.select(client, ctx.desk.codes(), zone, year, ctx.query("q"))
