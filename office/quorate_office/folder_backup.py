@@ -9,6 +9,7 @@ Rule 3. The store is copied in one transaction. The copy has no derived table, n
 Rule 4. The file of a meeting or a plain election stays out. The cluster has its content, and a
         meeting's file may name a member who was erased.
 Rule 5. The copy's counts of disclosed codes get its time, since a restore loses what came later.
+        Its automatic mail is marked, since that may go out before a restore.
 """
 
 import json
@@ -44,6 +45,7 @@ def backup_files(folder: Path) -> Iterator[tuple[str, bytes]]:
         _strip_copy(copy)
         sql = "UPDATE code_counts SET backup_us = ? WHERE NOT backup_us"  # rule 5
         copy.query(sql, (time.time_ns() // 1000,))
+        copy.query("UPDATE mail_automatic SET is_restored = 1")
         if any(copy.query(f"SELECT 1 FROM {table.name} LIMIT 1") for table in TABLES):  # noqa: S608
             yield STORE_FILE, copy.content()
     key_file = folder / KEY_FILE

@@ -115,6 +115,9 @@ class Installation(ExitStack):
         self._desk = self.enter_context(ExitStack())
         self.start_desk()
 
+    def stop_desk(self):
+        self._desk.close()
+
     def start_desk(self):
         """Start the desk, in place of any earlier one, and open it in the `browser`."""
         self._desk.close()

@@ -80,6 +80,8 @@ class World(ExitStack):
         self.entries = {}
         self.taken_codes = {}  # by election id, the members whose letters an officer has printed
         self.lost_keys = set()
+        self.directors = set()  # the roll numbers that were put into the board's set
+        self.decisions = set()  # the names of its decisions, which their own step checks
         self._definitions = {}
         self.messages = []
         self.serial = count(1)
@@ -222,7 +224,7 @@ class World(ExitStack):
         listings = {listing.name: listing for listing in client.list_elections()}
         states = {name: ElectionState(listing.state).name for name, listing in listings.items()}
         expected_names = {election.name for election in self.club.elections}
-        assert states.keys() == expected_names, f"the elections are {states}"
+        assert states.keys() - self.decisions == expected_names, f"the elections are {states}"
         for election in self.club.elections:
             listing = listings[election.name]
             _check_listing(election, listing)

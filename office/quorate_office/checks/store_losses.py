@@ -63,6 +63,17 @@ _LOST = {
             code="lost-code-counts",
         ),
     ),
+    **dict.fromkeys(
+        ("member_sets", "set_members", "last_decision"),
+        Message(
+            "boards and committees may be missing or lack members; check them before the next vote",
+            code="lost-sets",
+        ),
+    ),
+    "mail_automatic": Message(
+        "the results of open decisions may not be mailed by themselves; send them from their pages",
+        code="lost-automatic-mail",
+    ),
     "mail_password": Message(
         "the mail password or Microsoft sign-in, and the settings for alerts, may be missing; "
         "enter them again",

@@ -5,7 +5,7 @@ A run sends one mail to its voters. Its note in the store lets any desk see it; 
 Rule 1. A run is noted in the store until it ends or is paused. The next program continues the noted
         runs, so closing it is no pause.
 Rule 2. Runs take turns at the queue's lock, and wait while the cluster does not answer.
-Rule 3. Scheduled reminders begin, and bounces are read, only after `schedule`, and at one desk.
+Rule 3. Scheduled mail begins, and bounces are read, only after `schedule`, and at one desk.
 Rule 4. A run stays at the desk where it began. Any other desk that has the account's login takes it
         over once it was left, or once nobody has held the lease "mail" for ABANDONED_S. Only that
         lease decides who sends, so two desks that take one run do no harm.
@@ -26,6 +26,7 @@ from quorate_common.messages import Message, message_of
 from quorate_office import sharing
 from quorate_office.jobs.runner import Runner, is_in_service
 from quorate_office.letters.mailing import election_or_meeting, under_way
+from quorate_office.mail.automatic import has_waiting_mail, note_due_mail
 from quorate_office.mail.ledger import LEASE, TRANSIENT, BusyError
 from quorate_office.mail.link_requests import send_requested
 from quorate_office.mail.mailer import Mailer, Request, describe_reason
@@ -41,6 +42,7 @@ from quorate_proto.v1.election_pb2 import Election
 
 POLL_S = 30
 REQUESTS_POLL_S = 3
+AUTOMATIC_POLL_S = 5
 BOUNCE_POLL_S = 600
 BOUNCE_WINDOW_S = 7 * 86_400
 """Bounces are looked for this long after a batch began."""
@@ -201,16 +203,27 @@ class BackgroundSender:
     def schedule(self) -> None:
         """Start the jobs that continue noted runs, and those that the lease "jobs" guards.
 
-        These begin reminders, read bounces, send requested links and keep a sign-in to Microsoft
-        alive. They need `Runner.compete`.
+        These begin reminders and the mail of decisions, read bounces, send requested links and keep
+        a sign-in to Microsoft alive. They need `Runner.compete`.
         """
         self._jobs.every("noted mail", WATCH_S, self._watch)
         self._jobs.every("reminders", POLL_S, self._remind, exclusive=True)
+        self._jobs.every("decisions", AUTOMATIC_POLL_S, self.note_automatic_mail, exclusive=True)
         self._jobs.every("bounces", BOUNCE_POLL_S, self._read_bounces, exclusive=True)
         requested = partial(send_requested, self._folder, self._connect, lambda: self._mailer([]))
         self._jobs.every("requested links", REQUESTS_POLL_S, requested, exclusive=True)
         renew = partial(keep_alive, self._folder)
         self._jobs.every("mail sign-in", SIGN_IN_POLL_S, renew, exclusive=True)
+
+    def note_automatic_mail(self) -> None:
+        """Note the due mail of decisions, which `_watch` then sends. Raises QuorateError."""
+        if not has_waiting_mail(self._folder):
+            return
+        try:
+            with self._connect() as client:
+                note_due_mail(client, self._folder)
+        finally:  # it may have noted one mail, and failed at the next
+            self._may_have_left_runs = True
 
     def _watch(self) -> None:
         """Stop the runs that another desk has paused, and continue those that nobody works on."""
@@ -247,6 +260,7 @@ class BackgroundSender:
 
     def _remind(self) -> None:
         """Note the due reminders. `_watch` sends them, outside the lease of this job."""
+        self.note_automatic_mail()  # it drops the reminders that a restore would repeat
         with self._connect() as client:
             due = self._mailer([]).due_reminders(client)
         for request in due:

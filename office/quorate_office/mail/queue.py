@@ -77,6 +77,7 @@ SAVED_AT_ONCE = 2000
 MAIL_BYTES = 812
 HANDOVER_BYTES = 556
 _SELECT = f"SELECT {DELIVERY_COLUMNS} FROM mail_deliveries"
+_ELECTION_TABLES = ("batches", "words", "reminders", "automatic", "runs", "problems", "marks")
 _MAX_SEARCH_WORDS = 20
 _IN_LIST = "IN (SELECT value FROM json_each(?))"
 _CATEGORY_NUMBERS = {name: number for number, name in enumerate(CATEGORIES)}
@@ -413,7 +414,7 @@ class MailQueue:
         with self.store.transaction() as database:
             runs = "SELECT id FROM mail_runs WHERE election = ?"
             database.execute(f"DELETE FROM mail_resends WHERE run IN ({runs})", (election,))
-            for table in ("batches", "words", "reminders", "runs", "problems", "marks"):
+            for table in _ELECTION_TABLES:
                 sql = f"DELETE FROM mail_{table} WHERE election = ?"
                 erased += database.execute(sql, (election,)).rowcount
             # A meeting's minutes keep the date and the count of each mailing.

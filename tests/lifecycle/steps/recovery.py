@@ -53,7 +53,7 @@ def restore(world, choose, *options):
         back_up(world, choose)
     file, snapshot = world.backup
     lost_elections = {election.id: election for election in world.club.elections}
-    _replace_installation(world, file, options)
+    replace_installation(world, file, options)
     world.club, world.entries = deepcopy(snapshot)
     world.club.restore(world.now, _open_until(world) if options else None)
     assert NOTICE in world.installation.browser.get("/").text, (
@@ -66,7 +66,8 @@ def restore(world, choose, *options):
     mark_again(world, lost_elections)
 
 
-def _replace_installation(world, backup_file, options):
+def replace_installation(world, backup_file, options):
+    """Lose the whole installation, and start a new one from a backup."""
     lost = world.installation
     lost.close()
     restored = world.new_installation()

@@ -17,6 +17,8 @@ LABELS: Mapping[str, Text] = {
     "name": lazy("Short name"),
     "description": lazy("Description"),
     "groups": lazy("Groups that may vote"),
+    "voters": lazy("Who votes"),
+    "roll_call": lazy("Roll call"),
     "opens": lazy("Opens"),
     "ends": lazy("Ends"),
     "zone": lazy("Time zone"),

@@ -17,6 +17,7 @@ CONTENTS = "/help/index.md"
 _SCREENS = {
     "guides/absent-members": "/meeting/request /meeting/requests /meeting/instructions",
     "guides/after-a-restore": "/restored",
+    "guides/board-decisions": "/decision /decisions /decisions.csv /roll/set /roll/sets",
     "guides/bylaws": "/election/write-ins",
     "guides/deleting": "/settings/retention /voter/erase /roll/former /election/delete",
     "guides/door": "/door /meeting/door /meeting/find /meeting/check /meeting/add /meeting/code "

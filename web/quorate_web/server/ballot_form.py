@@ -48,6 +48,8 @@ class BallotQuestion(NamedTuple):
     """The indices of the choices that are offered, in the order of this voter's page."""
     withdrawn: tuple[int, ...]
     weight_unit: str = ""
+    has_buttons: bool = False
+    """Whether each answer is a button that leads to the review, which saves a tap."""
 
     @property
     def instructions(self) -> list[Text]:
@@ -78,9 +80,18 @@ def lay_out(
                 order=tuple(display_order(question, seed, withdrawn_choices)),
                 withdrawn=tuple(withdrawn_choices),
                 weight_unit=definition.weight_unit,
+                has_buttons=_is_answered_by_buttons(definition),
             )
         )
     return ballot_questions
+
+
+def _is_answered_by_buttons(definition: Definition) -> bool:
+    """Return whether a ballot is a board's decision on one motion, with no blank answer."""
+    if not definition.is_decision or len(definition.questions) != 1:
+        return False
+    [question] = definition.questions
+    return question.counting_method.is_motion and not _offers_blank(question)
 
 
 def _withdrawn_from(question: Question, withdrawn: Withdrawn | None) -> Collection[int]:

@@ -30,6 +30,7 @@ function takeOver(form) {
     if (isBusy) return;
     isBusy = true;
     const path = event.submitter?.getAttribute("formaction") ?? usual;
+    keepAnswer(form, event.submitter);
     say(form, texts.busy);
     if (path === "/switch") otherTabs?.postMessage({ arrived: form.elements.voter.value });
     try {
@@ -40,6 +41,18 @@ function takeOver(form) {
       isBusy = false;
     }
   });
+}
+
+/** Copy the value of an answer's button into the form: `form.submit()` sends that of no button. */
+function keepAnswer(form, button) {
+  form.querySelector("input[data-answer]")?.remove(); // Back shows the page with the earlier answer
+  if (!button?.hasAttribute("data-answer")) return;
+  const field = document.createElement("input");
+  field.type = "hidden";
+  field.name = button.name;
+  field.value = button.value;
+  field.dataset.answer = "";
+  form.append(field);
 }
 
 async function send(form, path) {

@@ -11,6 +11,7 @@ from quorate_office.store.schema import (
     keys,
     mail,
     meetings,
+    member_sets,
     members,
     paper,
     portal,
@@ -23,6 +24,7 @@ from quorate_office.store.schema import (
 TABLES = (
     *documents.TABLES,
     *members.TABLES,
+    *member_sets.TABLES,
     *imports.TABLES,
     *keys.TABLES,
     *electorates.TABLES,
@@ -81,5 +83,6 @@ MIGRATIONS: tuple[Callable[[sqlite3.Connection, Path], None], ...] = (
     _add_missing_tables,  # the values of a member list that the officer has seen
     _add_missing_tables,  # disclosed codes
     _add_missing_tables,  # the named voters of drafts
+    _add_missing_tables,  # sets of members, and automatic mail
 )
 """The migration at index N leads from version N to N + 1. It gets the officer's folder."""

@@ -111,6 +111,19 @@ REMINDERS = Table(
     key=("election", "due"),
 )
 """The times for which reminders are scheduled."""
+AUTOMATIC = Table(
+    "mail_automatic",
+    Holds.PLAIN,
+    """
+    CREATE TABLE mail_automatic (  -- see `mail.automatic`
+        election TEXT, kind TEXT, definition_hash BLOB NOT NULL, ends REAL NOT NULL,
+        is_restored INTEGER NOT NULL DEFAULT 0,  -- set in a backup
+        PRIMARY KEY (election, kind)
+    );
+    """,
+    key=("election", "kind"),
+)
+"""The invitations and results that a desk sends by itself, until their runs are noted."""
 RUNS = Table(
     "mail_runs",
     Holds.DERIVED,  # so that a restored desk does not send by itself what has gone out since
@@ -195,6 +208,7 @@ TABLES = (
     HANDOVERS,
     WORDS,
     REMINDERS,
+    AUTOMATIC,
     RUNS,
     RESENDS,
     PROBLEMS,

@@ -9,6 +9,7 @@ import asyncio
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 from urllib.parse import urlencode
 
@@ -17,16 +18,17 @@ from starlette.responses import Response
 from quorate_client import ActionOutcome, LocalError, QuorateError, WrittenElection
 from quorate_common.data_format import DataFormat
 from quorate_office.election_toml import USUAL_PAPER_DAYS, Table, write_attachments
-from quorate_office.elections import drafting
+from quorate_office.elections import drafting, named_voters
 from quorate_office.elections.refusals import EndPassedError, Refused
 from quorate_office.elections.runoff import questions_to_repeat, sealed_terms
 from quorate_office.roll.shares.units import UnitError
 from quorate_office.sealed.election_files import load_setup
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import Election
+from quorate_web.desk.elections import voter_choice
 from quorate_web.desk.elections.attachments import long_statements, take_photos
 from quorate_web.desk.elections.ballot_preview import BallotPreview, preview_ballot
-from quorate_web.desk.elections.drafts import count_groups, read_seen_hash
+from quorate_web.desk.elections.drafts import count_groups, read_draft_voters, read_seen_hash
 from quorate_web.desk.elections.election_form import (
     METHOD_FIELDS,
     METHOD_NAMES,
@@ -97,6 +99,7 @@ class ElectionFormPage(Page):
     """The page of the draft that saving again would replace, if any."""
     groups: Mapping[str, int | None]
     """The size of each group. None for a chosen group that has no members yet."""
+    voter_options: voter_choice.VoterOptions
     asks_weighting: bool
     has_lasting_codes: bool
     zones: Sequence[tuple[str, str]]
@@ -131,6 +134,8 @@ async def new(ctx: DeskContext) -> Response:
         # Secret ballots state "one vote each" even where no member has a weight.
         if not counts.is_weighted and Form(filled).value("weighted") == "no":
             filled = {**filled, "weighted": [""]}
+    elif set_id := ctx.query("set"):
+        filled = {**new_election("motion", now, ctx.zone), "sealed": ["no"], "voters": [set_id]}
     else:
         filled = {**filled, "groups": list(group_sizes)}
 
@@ -150,7 +155,21 @@ async def _fields_of_election(ctx: DeskContext, name: str) -> FormFields:
         sealed = await ctx.client.get_sealed_election(name, e=election_hash)
         terms = with_proposed_complaints(sealed_terms(sealed.definition), details.definition)
     statements = await long_statements(ctx, details.definition)
-    return fields_of(name, details.definition, ctx.zone, terms, statements)
+    filled = fields_of(name, details.definition, ctx.zone, terms, statements)
+    return await _with_voters_of(ctx, details.election, filled)
+
+
+async def _with_voters_of(ctx: DeskContext, election: Election, filled: FormFields) -> FormFields:
+    """Return the form of a copy with the election's named voters, if it has any."""
+    if not election.named_voters:
+        return filled
+    voters = await ctx.desk.run(lambda client: named_voters.election_voters(client, election.name))
+    return await _with_voters(ctx, [voter.login for voter in voters], filled)
+
+
+async def _with_voters(ctx: DeskContext, logins: Sequence[str], filled: FormFields) -> FormFields:
+    chosen = await ctx.desk.members(lambda directory: voter_choice.fields_for(directory, logins))
+    return {**filled, **chosen}
 
 
 async def _fields_of_repeat(ctx: DeskContext, name: str) -> FormFields:
@@ -167,7 +186,8 @@ async def _fields_of_repeat(ctx: DeskContext, name: str) -> FormFields:
     terms = None
     if first.sealed:
         terms = with_proposed_complaints(sealed_terms(first.sealed.definition), definition)
-    return fields_of(name, definition, ctx.zone, terms, statements)
+    filled = fields_of(name, definition, ctx.zone, terms, statements)
+    return await _with_voters_of(ctx, first.details.election, filled)
 
 
 @desk_page
@@ -177,6 +197,9 @@ async def edit(ctx: DeskContext) -> Response:
     definition = drafting.definition_of(draft)
     statements = await long_statements(ctx, definition)
     filled = fields_of(draft.name, definition, ctx.zone, statements=statements)
+    if definition.named_voters:
+        members = await read_draft_voters(ctx, draft.name)
+        filled = await _with_voters(ctx, [member.login_id for member in members], filled)
     return await _show_form(ctx, {**filled, "replaces": [to_base64(draft.definition_hash)]})
 
 
@@ -224,7 +247,10 @@ async def write(ctx: DeskContext) -> Response:
 
 
 async def _save(ctx: DeskContext) -> Response:
-    election, table = read_form(await _with_short_name(ctx))
+    filled = await _with_short_name(ctx)
+    if ctx.form.is_set("voters"):
+        filled = await ctx.desk.members(partial(voter_choice.with_listed_voters, filled=filled))
+    election, table = read_form(filled)
     if election.sealed:
         return await _save_sealed(ctx, election, table)
     return await _save_draft(ctx, election)
@@ -307,12 +333,16 @@ async def _show_form(  # noqa: PLR0913 - the form, and what to point out in it
     group_sizes = dict[str, int]()
     has_weights = False
     has_lasting_codes = False
+    voter_options = voter_choice.VoterOptions()
     with suppress(QuorateError):  # an error page would lose what the officer has typed
         group_sizes = await count_groups(ctx)
         counts = await ctx.desk.members(lambda directory: directory.counts(group_sizes))
         has_weights = counts.is_weighted
         has_lasting_codes = await uses_lasting_codes(ctx)
+        voter_options = await ctx.desk.members(partial(voter_choice.read_options, filled=filled))
     form = Form(filled)
+    if has_weights and form.is_set("voters") and not form.is_set("weighted"):
+        filled = {**filled, "weighted": ["no"]}  # a committee counts by heads
     chosen_groups = groups_in(filled)
     page = ElectionFormPage(
         filled={**filled, "groups": chosen_groups or [""]},
@@ -322,6 +352,7 @@ async def _show_form(  # noqa: PLR0913 - the form, and what to point out in it
         focus=focus,
         existing_draft_url=existing_draft_url,
         groups=group_sizes | {group: group_sizes.get(group) for group in chosen_groups},
+        voter_options=voter_options,
         asks_weighting=has_weights or form.value("weighted") == "no",
         has_lasting_codes=has_lasting_codes,
         zones=zone_options(form.value("zone")),

@@ -13,8 +13,8 @@ from starlette.responses import Response
 from quorate_client import ActionResult, Client, LocalError
 from quorate_counting.definition import Definition
 from quorate_office.capacity import capacity_warnings
-from quorate_office.elections import drafting
-from quorate_office.roll.directory import Directory
+from quorate_office.elections import drafting, named_voters
+from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.electorates.writing import Progress
 from quorate_proto.signing.encoding import from_base64, to_base64
 from quorate_proto.v1.office_pb2 import Draft
@@ -41,6 +41,8 @@ class DraftPage(Page):
     definition: Definition
     hash: str
     voters: int
+    named: Sequence[Member]
+    """The voters, if the draft names them."""
     rules: StatedRules
     limits: Sequence[Text]
     """Warnings about limits that the election will reach."""
@@ -78,6 +80,7 @@ async def announce(ctx: DeskContext) -> Response:
     if not confirmed(ctx):
         return await _show_draft(ctx, name, unsure=True)
     seen_hash = read_seen_hash(ctx.form, "hash")
+    seen_voters = ctx.form.lines("listed") or None
 
     def announce_draft(client: Client, report: Progress) -> ActionResult:
         return drafting.announce(
@@ -87,6 +90,7 @@ async def announce(ctx: DeskContext) -> Response:
             act_id=ctx.action_id,
             codes=ctx.desk.codes(),
             progress=report,
+            seen_voters=seen_voters,
         )
 
     result = await progress.run(ctx, progress.Job.for_draft(name), announce_draft)
@@ -117,6 +121,13 @@ async def count_groups(ctx: DeskContext) -> dict[str, int]:
         return await ctx.desk.run(lambda client: drafting.group_sizes(Directory(client, None)))
 
 
+async def read_draft_voters(ctx: DeskContext, name: str) -> list[Member]:
+    """Return the members whom a draft names as its voters."""
+    return await ctx.desk.run(
+        lambda client: named_voters.draft_voters(client, ctx.desk.codes(), name)
+    )
+
+
 def read_seen_hash(form: Form, field: str) -> bytes:
     """Return the hash of the draft that the officer saw.
 
@@ -133,7 +144,8 @@ async def _show_draft(ctx: DeskContext, name: str, *, unsure: bool = False) -> R
     draft = await ctx.client.get_draft(name)
     definition = drafting.definition_of(draft)
     group_sizes = await count_groups(ctx)
-    voters = sum(group_sizes.get(group, 0) for group in definition.groups)
+    named = await read_draft_voters(ctx, draft.name) if definition.named_voters else []
+    voters = len(named) + sum(group_sizes.get(group, 0) for group in definition.groups)
     warnings = await ctx.desk.run(
         lambda client: capacity_warnings(client, ctx.desk.folder, definition)
     )
@@ -143,6 +155,7 @@ async def _show_draft(ctx: DeskContext, name: str, *, unsure: bool = False) -> R
         definition=definition,
         hash=to_base64(draft.definition_hash),
         voters=voters,
+        named=named,
         rules=stated_rules(ctx, definition, voters),
         limits=[error_text(warning) for warning in warnings],
         preflight=await check_before_opening(ctx, definition.groups, page_url),

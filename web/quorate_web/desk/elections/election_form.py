@@ -71,7 +71,16 @@ USUAL_METHODS = ("plurality", "motion", "irv", "scottish-stv")
 METHOD_FIELDS = {method.short_name: shown_fields(method) for method in METHODS.values()}
 """The optional parts of the form that each method uses."""
 
-FLAGS = ("close_by_hand", "publish_by_hand", "revote", "weighted", "export", "officers_see_voters")
+FLAGS = (
+    "close_by_hand",
+    "close_when_all_voted",
+    "publish_by_hand",
+    "revote",
+    "roll_call",
+    "weighted",
+    "export",
+    "officers_see_voters",
+)
 WAITS = ("wait_board", "wait_last", "complaints")
 SEALED_NUMBERS = ("opening_days", "min_class")
 HELD_MIN_CLASS = "held_min_class"
@@ -414,7 +423,11 @@ def _election_table(form: DeskForm) -> Table:
     secrecy = form.value("sealed")
     if secrecy not in {OFFICER, "yes", "no"}:
         raise FormError(FieldError("sealed", lazy("Choose how secret the ballots must be.")))
-    table: Table = {"groups": groups_in(form.fields), "name": form.text("name")}
+    table: Table = {"name": form.text("name")}
+    if form.value("voters"):  # see `voter_choice`
+        table["voters"] = [{"login": login} for login in form.lines("listed")]
+    else:
+        table["groups"] = groups_in(form.fields)
     for name in ("opens", "ends"):
         if text := form.value(name):
             table[name] = read_timestamp(name, text, form.value("zone"))
@@ -453,7 +466,8 @@ def _optional_settings(form: DeskForm) -> Table:
             period += "d"
         table["paper"] = period or True  # True stands for the usual period
     audience = form.value("audience")
-    if audience not in {"", PUBLIC}:
+    is_usually_for_members = form.is_set("voters") or form.is_set("roll_call")
+    if audience and (audience != PUBLIC or is_usually_for_members):
         table["audience"] = audience
     if description := form.paragraphs("description"):
         table["description"] = description

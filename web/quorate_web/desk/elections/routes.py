@@ -7,6 +7,7 @@ from quorate_web.desk.elections import (
     clock,
     corrections,
     creators,
+    decision_form,
     decisions,
     deleting,
     draft_editor,
@@ -48,6 +49,10 @@ ROUTES = [
     Route("/draft", drafts.draft),
     Route("/draft/announce", drafts.announce, methods=_POST),
     Route("/draft/discard", drafts.discard, methods=_POST),
+    Route("/decision/new", decision_form.new),
+    Route("/decision/change", decision_form.change, methods=_POST),
+    Route("/decision/check", decision_form.check, methods=_POST),
+    Route("/decision/open", decision_form.open_and_send, methods=_POST),
     Route("/announcing", progress.show),
     Route("/announcing/now", progress.poll),
     Route("/ballot", trial_ballot.ballot, methods=["GET", "POST"]),  # the voters' paths

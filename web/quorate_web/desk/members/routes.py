@@ -2,7 +2,14 @@
 
 from starlette.routing import Route
 
-from quorate_web.desk.members import erasure, import_progress, member, roll, roll_import
+from quorate_web.desk.members import (
+    erasure,
+    import_progress,
+    member,
+    member_sets,
+    roll,
+    roll_import,
+)
 
 _POST = ["POST"]
 ROUTES = [
@@ -16,6 +23,13 @@ ROUTES = [
     Route("/roll/progress", import_progress.progress),
     Route("/roll/progress/now", import_progress.progress_now),
     Route("/roll.csv", roll.export),
+    Route("/roll/sets", member_sets.overview),
+    Route("/roll/set", member_sets.show),
+    Route("/roll/set/create", member_sets.create, methods=_POST),
+    Route("/roll/set/add", member_sets.add, methods=_POST),
+    Route("/roll/set/remove", member_sets.remove, methods=_POST),
+    Route("/roll/set/rename", member_sets.rename, methods=_POST),
+    Route("/roll/set/delete", member_sets.delete, methods=_POST),
     Route("/voter", member.show),
     Route("/voter/new", member.new),
     Route("/voter/save", member.save, methods=_POST),
