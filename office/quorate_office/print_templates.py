@@ -19,7 +19,7 @@ def grade_names(question: Question, gettext: Translate) -> list[str]:
 
 
 @cache
-def print_template(path: str, language: str) -> jinja2.Template:
+def print_template(path: str, language: str, shares_word: str = "") -> jinja2.Template:
     """Return the template at a path in this package."""
     environment: Any = jinja2.Environment(
         loader=jinja2.PackageLoader("quorate_office", "."),
@@ -29,8 +29,9 @@ def print_template(path: str, language: str) -> jinja2.Template:
         lstrip_blocks=True,
         extensions=["jinja2.ext.i18n"],
     )
-    environment.install_gettext_translations(translations(language), newstyle=True)
-    environment.globals["gettext"] = partial(translate_markup, translations(language))
+    catalogue = translations(language, shares_word)
+    environment.install_gettext_translations(catalogue, newstyle=True)
+    environment.globals["gettext"] = partial(translate_markup, catalogue)
     environment.filters.update(FILTERS)
     template: jinja2.Template = environment.get_template(path)
     return template

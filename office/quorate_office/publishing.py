@@ -8,7 +8,7 @@ ballots for other counting programs, if the definition allows it.
 from collections import Counter
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
-from datetime import UTC, tzinfo
+from datetime import UTC, datetime, tzinfo
 from pathlib import Path
 from typing import cast
 
@@ -17,7 +17,6 @@ from quorate_client import (
     LocalError,
 )
 from quorate_client.sync import download_record
-from quorate_client.validation import from_microseconds
 from quorate_counting.answers import SPOILT, Answer, pack
 from quorate_counting.formats import BallotSet, Candidate, write_abif, write_blt
 from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH, certificate
@@ -34,11 +33,19 @@ from quorate_counting.slate import Slate
 from quorate_counting.write_ins import answer_with_votes, reviewed_votes
 from quorate_office.accepted_names import accepted_names
 from quorate_office.elections.roll_call import RollCall
-from quorate_office.i18n import SOURCE_LANGUAGE, format_time, translations
+from quorate_office.i18n import (
+    SOURCE_LANGUAGE,
+    USUAL_CONVENTIONS,
+    Conventions,
+    Edge,
+    format_time,
+    translations,
+)
 from quorate_office.named_votes import describe_roll_call
 from quorate_office.paper_tellers import tellers_of
 from quorate_office.refusal import require_reviewed
 from quorate_office.results import (
+    certificate_times,
     describe_irregularities,
     describe_sealed,
     fetch_publication,
@@ -81,6 +88,7 @@ def write_certificate(  # noqa: PLR0913 - all but the result are optional
     zone: tzinfo | None = UTC,
     code_count: CodeCount = NO_DESK,
     roll_call: RollCall | None = None,
+    conventions: Conventions = USUAL_CONVENTIONS,
 ) -> bytes:
     """Return a result's certificate as a page to print and sign. Raises ValueError.
 
@@ -91,16 +99,18 @@ def write_certificate(  # noqa: PLR0913 - all but the result are optional
         zone: the time zone of the dates. None is this machine's.
         code_count: a hosted desk's count of codes, from `code_count.count_in_folder`.
         roll_call: who voted how, from `named_votes.find_roll_call`.
+        conventions: the organisation's.
     """
     if len(organisation) > MAX_ORGANISATION_LENGTH:
         raise ValueError(f"organisation: must be at most {MAX_ORGANISATION_LENGTH} characters")
 
-    def show_time(microseconds: int) -> str:
-        return format_time(from_microseconds(microseconds).astimezone(zone), language)
+    def show_time(at: datetime, edge: Edge) -> str:
+        return format_time(at.astimezone(zone), language, region=conventions.region, edge=edge)
 
-    gettext = translations(language).gettext
+    gettext = translations(language, conventions.shares_word).gettext
+    times = certificate_times(publication, show_time)
     about_codes = describe_code_count(code_count, gettext)
-    words = certificate(publication, organisation, show_time, gettext, about_codes)
+    words = certificate(publication, organisation, times, gettext, about_codes)
     named_votes = describe_roll_call(roll_call, publication, gettext)
     return write_certificate_page(replace(words, named_votes=named_votes), language)
 

@@ -1,7 +1,9 @@
 """Reads a finished election's result from the cluster. `publishing.py` makes documents of it."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
+from datetime import datetime
+from typing import TYPE_CHECKING
 
 from quorate_client import (
     Client,
@@ -26,24 +28,35 @@ from quorate_proto.v1.election_pb2 import Election
 from quorate_record.formats.definition import needs_weights
 from quorate_record.formats.tally import Outcome
 
+if TYPE_CHECKING:
+    from quorate_office.i18n import Edge
+
+FormatEnd = Callable[[datetime], str]
 _ENGLISH = "en"
 """It needs no catalogue, and so not `quorate_office.i18n`, which is slow to load."""
 
 
-def find_publication(client: Client, name: str, *, language: str = _ENGLISH) -> Publication | None:
+def find_publication(
+    client: Client, name: str, *, language: str = _ENGLISH, format_end: FormatEnd | None = None
+) -> Publication | None:
     """Return an election's result, if it is published. Raises LocalError."""
     results = client.get_results(name)
     if results.outcome != GetResultsOutcome.AVAILABLE:
         return None
-    return fetch_publication(client, name, results, language=language)
+    return fetch_publication(client, name, results, language=language, format_end=format_end)
 
 
 def fetch_publication(
-    client: Client, name: str, results: Results, *, language: str = _ENGLISH
+    client: Client,
+    name: str,
+    results: Results,
+    *,
+    language: str = _ENGLISH,
+    format_end: FormatEnd | None = None,
 ) -> Publication:
     """Return AVAILABLE results together with their election's details. Raises LocalError.
 
-    `language` is that of the sentences about a sealed election.
+    `language` and `format_end` are for `describe_sealed`.
     """
     if not results.result:
         return read_publication(name, results, None)
@@ -53,7 +66,7 @@ def fetch_publication(
         return read_publication(name, results, details)
     sealed = client.get_sealed_election(name, e=election_hash)
     return read_publication(
-        name, results, details, describe_sealed(sealed, language), sealed=sealed
+        name, results, details, describe_sealed(sealed, language, format_end), sealed=sealed
     )
 
 
@@ -132,11 +145,32 @@ def _read_corrections(election: Election) -> Corrections:
     )
 
 
-def describe_sealed(election: SealedElection, language: str = _ENGLISH) -> Iterator[str]:
+def certificate_times(
+    publication: Publication, format_time: "Callable[[datetime, Edge], str]"
+) -> Callable[[int], str]:
+    """Return the function that writes a certificate's times. It knows which of them are ends."""
+    from quorate_office.i18n import Edge  # noqa: PLC0415 - it is slow to load
+
+    ends_us = {
+        publication.closed_us,
+        publication.definition.ends_us,
+        *publication.corrections.extensions_us,
+    }
+
+    def write(time_us: int) -> str:
+        edge = Edge.UNTIL if time_us in ends_us else Edge.START
+        return format_time(from_microseconds(time_us), edge)
+
+    return write
+
+
+def describe_sealed(
+    election: SealedElection, language: str = _ENGLISH, format_end: FormatEnd | None = None
+) -> Iterator[str]:
     """Yield the sentences below a sealed election's published result. Raises ValueError.
 
     They are its fingerprint, who held the keys, any irregularities, and whether the result is
-    final.
+    final. Without `format_end`, the end of the time for complaints is in UTC.
     """
     definition = election.definition
     translate = _translator(language)
@@ -154,7 +188,8 @@ def describe_sealed(election: SealedElection, language: str = _ENGLISH) -> Itera
     elif definition.complaints_s:
         from quorate_office.i18n import format_time  # noqa: PLC0415 - it is slow to load
 
-        until = format_time(from_microseconds(election.response.complaints_until_us), language)
+        deadline = from_microseconds(election.response.complaints_until_us)
+        until = format_end(deadline) if format_end else format_time(deadline, language)
         yield translate("Provisional: complaints may come until {}.").format(until)
     elif not definition.key_holder:
         yield translate("Provisional: an officer has yet to confirm the result.")

@@ -14,6 +14,7 @@ from quorate_cli.output import console
 from quorate_client.files.io import read_file
 from quorate_common.commands import command_output
 from quorate_office.checks.continuous.settings import alerts_change, load_alerts
+from quorate_office.i18n.shares_word import tidy_word
 from quorate_office.mail.account import save_account
 from quorate_office.mail.microsoft import sign_in_of
 from quorate_office.mail.providers import keeps_sent_mail
@@ -54,6 +55,20 @@ def set_(  # noqa: PLR0913 - one for each setting
         ),
     ] = None,
     zone: options.ZoneOption = None,
+    region: Annotated[
+        str | None,
+        typer.Option(
+            "--region", metavar="CODE", help="The country whose dates are used, such as US or FR."
+        ),
+    ] = None,
+    shares_word: Annotated[
+        str | None,
+        typer.Option(
+            "--shares-word",
+            metavar="WORD",
+            help="Your word for weights and shares, in the plural, such as tantièmes.",
+        ),
+    ] = None,
     language: options.LanguageOption = None,
     contact: options.ContactOption = None,
     url: options.UrlOption = None,
@@ -122,6 +137,8 @@ def set_(  # noqa: PLR0913 - one for each setting
             name=name,
             colour=colour,
             time_zone=zone,
+            region=None if region is None else region.upper(),
+            shares_word=None if shares_word is None else tidy_word(shares_word),
             language=language.value if language else None,
             contact=contact,
             site=url,

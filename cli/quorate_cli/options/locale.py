@@ -7,7 +7,7 @@ from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 import typer
 
 from quorate_client import LocalError
-from quorate_office.i18n import LANGUAGES, SOURCE_LANGUAGE
+from quorate_office.i18n import LANGUAGES
 from quorate_office.organisation.settings import Organisation
 
 Language = StrEnum("Language", LANGUAGES)  # type: ignore[misc] # one member for each catalogue
@@ -26,7 +26,12 @@ def check_zone(value: str | None) -> str | None:
 
 def document_language(folder: Path) -> str:
     """Return the language of titles and documents. Unreadable settings give the default."""
+    return readable_settings(folder).document_language()
+
+
+def readable_settings(folder: Path) -> Organisation:
+    """Return the organisation's settings, or the defaults if they cannot be read."""
     try:
-        return Organisation.load(folder).document_language()
+        return Organisation.load(folder)
     except LocalError:
-        return SOURCE_LANGUAGE
+        return Organisation()

@@ -11,14 +11,15 @@ as `{name}`. An entry that both share is stored in the pages' form.
 
 import re
 from codecs import BOM_UTF8
-from datetime import datetime, timedelta
-from functools import cache
+from datetime import UTC, datetime, timedelta
+from enum import Enum, auto
+from functools import cache, lru_cache
 from gettext import NullTranslations
 from io import BytesIO
 from pathlib import Path
+from typing import NamedTuple
 
-from babel import Locale
-from babel.dates import format_date
+from babel import Locale, dates
 from babel.messages.catalog import Catalog
 from babel.messages.mofile import write_mo
 from babel.messages.pofile import read_po
@@ -27,16 +28,40 @@ from markupsafe import Markup
 
 from quorate_common.files.cache import load_cached, save_cached
 from quorate_office.i18n.plurals import PLURAL, PluralText, inflect
+from quorate_office.i18n.regions import regional_date_pattern, regional_locale
+from quorate_office.i18n.shares_word import VARIANTS, fit_variant, with_word
 
 CATALOGUE_FOLDER = Path(__file__).parent
 SOURCE_LANGUAGE = "en"
 VOTERS_FOLDER = CATALOGUE_FOLDER / "voters"
 LANGUAGES = (SOURCE_LANGUAGE, *sorted(file.stem for file in VOTERS_FOLDER.glob("*.po")))
 DESK_LANGUAGES = (SOURCE_LANGUAGE, *sorted(file.stem for file in CATALOGUE_FOLDER.glob("*.po")))
+_MAX_CACHED_CATALOGUES = 64
 _PLURAL_OR_PLACEHOLDER = re.compile(PLURAL.pattern + r"|\{(?P<name>\w+)\}")
 """A plural is matched as a whole, so that its forms are not mistaken for placeholders."""
 _ORDINAL = re.compile(r"\[(\w+)\]")
 """An ending in a date pattern that only the first of a month has: `d[er]` is "1er", or "2"."""
+
+
+class Conventions(NamedTuple):
+    """How an organisation writes, in every language. See `regions` and `shares_word`."""
+
+    region: str = ""
+    shares_word: str = ""
+
+
+USUAL_CONVENTIONS = Conventions()
+
+
+class Edge(Enum):
+    """Which end of a period a time is. Only midnight is written differently for each."""
+
+    START = auto()
+    """Also any single event: "Friday, 00:00 (start of day)"."""
+    UNTIL = auto()
+    """An end that follows "until", "before" or a label: "the end of Thursday"."""
+    ENDED = auto()
+    """An end that follows "on", or is in a table: "Thursday, end of day"."""
 
 
 def _read_source(language: str) -> bytes:
@@ -63,9 +88,31 @@ class _Translations(Translations):
                 self._catalog[key] = PluralText(text, locale)
 
 
-@cache
-def translations(language: str) -> NullTranslations:
+class _WithSharesWord(NullTranslations):
+    """A catalogue whose texts about weights and shares have an organisation's own word."""
+
+    def __init__(self, usual: NullTranslations, word: str) -> None:
+        super().__init__()
+        self.add_fallback(usual)
+        self._variants = {
+            english: with_word(fit_variant(english, usual.gettext(variant)), word)
+            for english, variant in VARIANTS.items()
+        }
+        self._catalog = getattr(usual, "_catalog", {}) | self._variants
+        """All texts, as in any catalogue. The cache of compiled templates compares them."""
+
+    def gettext(self, message: str) -> str:
+        return self._variants.get(message) or super().gettext(message)
+
+    def pgettext(self, context: str, message: str) -> str:
+        return self._variants.get(message) or super().pgettext(context, message)
+
+
+@lru_cache(_MAX_CACHED_CATALOGUES)
+def translations(language: str, shares_word: str = "") -> NullTranslations:
     """Return a language's translations. A text without one stays English."""
+    if shares_word:
+        return _WithSharesWord(translations(language), shares_word)
     if language == SOURCE_LANGUAGE:
         return NullTranslations()
     cache_name = f"catalogue-{language}"
@@ -101,9 +148,9 @@ def keyed_form(text: str) -> str:
 
 
 @cache
-def translate_keyed(language: str, context: str, text: str) -> str:
+def translate_keyed(language: str, context: str, text: str, shares_word: str = "") -> str:
     """Translate a letter's text by the entry for its `context`, or else by a shared entry."""
-    catalogue = translations(language)
+    catalogue = translations(language, shares_word)
     translation = catalogue.pgettext(context, text)
     is_single_word = " " not in text  # It may have two meanings, so it never shares an entry.
     if translation != text or is_single_word:
@@ -119,19 +166,76 @@ def minute_after(at: datetime) -> datetime:
     return at.replace(second=0, microsecond=0) + timedelta(minutes=1)
 
 
-def format_time(at: datetime, language: str, *, brief: bool = False) -> str:
+def date_pattern(language: str, region: str = "") -> str:
+    """Return the pattern of a full date, with `_ORDINAL`s. `booth/times.js` reads it too."""
+    usual = translations(language).gettext("EEEE, d MMMM yyyy")
+    return regional_date_pattern(language, region) or usual
+
+
+def midnight_pattern(language: str, edge: Edge) -> str:
+    """Return how midnight is written. `{date}` is the day that ends, or the time that starts."""
+    gettext = translations(language).gettext
+    if edge is Edge.UNTIL:
+        return gettext("the end of {date}")
+    if edge is Edge.ENDED:
+        return gettext("{date}, end of day")
+    return gettext("{date} (start of day)")
+
+
+def format_clock(at: datetime, language: str, region: str = "") -> str:
+    """Write a time of day: `20:00`, or `8:00 PM`."""
+    locale = regional_locale(language, region)
+    if not locale:
+        return f"{at:%H:%M}"
+    clock = dates.format_time(at.time(), "short", locale=locale)
+    return clock.replace("\N{NARROW NO-BREAK SPACE}", " ")  # many fonts lack it
+
+
+def format_time(
+    at: datetime,
+    language: str,
+    *,
+    brief: bool = False,
+    region: str = "",
+    edge: Edge = Edge.START,
+) -> str:
     """Write a time for people, in its own zone: `Friday, 1 January 2027, 20:00 CET`.
 
     `brief`, for tables, leaves out the weekday and the zone. `booth/times.js` has the same style.
     """
-    pattern = translations(language).gettext("EEEE, d MMMM yyyy")
-    pattern = _ORDINAL.sub(r"'\1'" if at.day == 1 else "", pattern)
-    if brief:
-        pattern = pattern.replace("EEEE", "").strip(", ")
-    date_and_time = f"{format_date(at.date(), pattern, locale=language)}, {at:%H:%M}"
+    eve = _day_that_ends(at)
+    if eve is not None and edge is not Edge.START:
+        date = _format_date(eve, language, region, brief=brief)
+        end = midnight_pattern(language, edge).format(date=date)
+        return end if brief else f"{end} ({_zone_name(eve)})"
+    date = _format_date(at, language, region, brief=brief)
+    date_and_time = f"{date}, {format_clock(at, language, region)}"
     if brief:
         return date_and_time
-    zone = at.tzname() or "UTC"
-    if not zone[0].isalpha():  # Some zones have only an offset, such as +03.
-        zone = f"UTC{zone}"
-    return f"{date_and_time} {zone}"
+    text = f"{date_and_time} {_zone_name(at)}"
+    return text if eve is None else midnight_pattern(language, edge).format(date=text)
+
+
+def _day_that_ends(at: datetime) -> datetime | None:
+    """Return the last instant of the day before, if a day begins at this time.
+
+    That is at 01:00 where summer time skips midnight.
+    """
+    try:
+        before = (at.astimezone(UTC) - timedelta.resolution).astimezone(at.tzinfo)
+    except OverflowError:
+        return None
+    return before if before.date() < at.date() else None
+
+
+def _format_date(at: datetime, language: str, region: str, *, brief: bool) -> str:
+    pattern = _ORDINAL.sub(r"'\1'" if at.day == 1 else "", date_pattern(language, region))
+    if brief:
+        pattern = pattern.replace("EEEE", "").strip(", ")
+    locale = regional_locale(language, region) or language
+    return dates.format_date(at.date(), pattern, locale=locale)
+
+
+def _zone_name(at: datetime) -> str:
+    name = at.tzname() or "UTC"
+    return name if name[0].isalpha() else f"UTC{name}"  # Some have only an offset, such as +03.

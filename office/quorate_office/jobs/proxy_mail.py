@@ -7,7 +7,7 @@ from pathlib import Path
 
 from quorate_client import Meeting
 from quorate_client.validation import from_microseconds
-from quorate_office.i18n import format_time, translations
+from quorate_office.i18n import translations
 from quorate_office.letters.mailing import LetterElection
 from quorate_office.letters.wording import Wording
 from quorate_office.mail import Mailer
@@ -29,7 +29,7 @@ class ProxyMail:
         self._person = person
         language = language_of(directory.codes, person.login_id) or mailer.organisation.language
         self._sender = replace(mailer.organisation, language=language)
-        self.gettext = translations(language).gettext
+        self.gettext = translations(language, self._sender.shares_word).gettext
 
     def send(self, subject: str, sentences: Sequence[str]) -> None:
         """Send it at once. `subject` has a place for the meeting's `title`. Raises LocalError."""
@@ -38,8 +38,7 @@ class ProxyMail:
         wording = Wording(sender.language)
         paragraphs = [wording.plain("mail.greeting", name=self._person.display_name), *sentences]
         if terms.starts_us and not self._meeting.began_us:
-            starts = from_microseconds(terms.starts_us).astimezone(sender.zone)
-            when = format_time(starts, sender.language)
+            when = sender.format_time(from_microseconds(terms.starts_us))
             paragraphs.append(wording.plain("meeting.starts", starts=when))
         if sender.contact:
             paragraphs.append(self.gettext("Contact: %(contact)s") % {"contact": sender.contact})

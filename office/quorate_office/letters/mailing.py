@@ -21,6 +21,7 @@ from quorate_counting.definition import LASTING_CODES, MEMBERS
 from quorate_counting.definition import Definition as PlainDefinition
 from quorate_counting.publishing.markdown import to_text
 from quorate_office.election_toml import read_election_file
+from quorate_office.i18n import USUAL_CONVENTIONS, Conventions
 from quorate_office.lan import is_lan_address
 from quorate_office.letters.agenda import AgendaItem, read_agenda
 from quorate_office.portal import portal_address
@@ -205,6 +206,7 @@ class Mailing:
         text: the organisation's own words.
         portal: where members can ask for a proxy, if anywhere.
         servers: each server's own address, with a final slash, if the site has several servers.
+        conventions: how the organisation writes times and shares.
     """
 
     organisation: str
@@ -215,6 +217,7 @@ class Mailing:
     text: str = ""
     portal: str = ""
     servers: tuple[str, ...] = ()
+    conventions: Conventions = USUAL_CONVENTIONS
 
     @property
     def allows_proxies(self) -> bool:

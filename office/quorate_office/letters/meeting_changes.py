@@ -17,7 +17,7 @@ from quorate_counting.publishing.rule_wording import (
 )
 from quorate_counting.publishing.sentences import capitalized, display_names, method
 from quorate_counting.questions import Question
-from quorate_office.i18n import format_time, translations
+from quorate_office.i18n import USUAL_CONVENTIONS, Conventions, format_time, translations
 from quorate_office.letters.agenda import AgendaItem, one_line
 from quorate_office.letters.editions import Edition
 from quorate_office.letters.mailing import local_time
@@ -51,22 +51,27 @@ class _Fact(NamedTuple):
 
 
 def describe_changes(
-    old: Edition | None, new: Edition, language: str, zone: tzinfo | None = None
+    old: Edition | None,
+    new: Edition,
+    language: str,
+    zone: tzinfo | None = None,
+    conventions: Conventions = USUAL_CONVENTIONS,
 ) -> list[Passage]:
     """Return each difference with what held before and what holds now. Often there is none.
 
     If it is not known what the reader was told, `old` is None, and all of `new` is returned.
     """
-    describer = _Describer(language, zone)
+    describer = _Describer(language, zone, conventions)
     return list(describer.whole(new) if old is None else describer.changes(old, new))
 
 
 class _Describer:
-    def __init__(self, language: str, zone: tzinfo | None) -> None:
+    def __init__(self, language: str, zone: tzinfo | None, conventions: Conventions) -> None:
         self._language = language
         self._zone = zone
         self._text = Wording(language).plain
-        self._gettext = translations(language).gettext
+        self._gettext = translations(language, conventions.shares_word).gettext
+        self._region = conventions.region
 
     def whole(self, edition: Edition) -> Iterator[Passage]:
         for fact in self._terms(edition.terms):
@@ -133,7 +138,8 @@ class _Describer:
     def _terms(self, terms: MeetingTerms) -> list[_Fact]:
         starts: list[str] = []
         if terms.starts_us:
-            starts.append(format_time(local_time(terms.starts_us, self._zone), self._language))
+            local = local_time(terms.starts_us, self._zone)
+            starts.append(format_time(local, self._language, region=self._region))
         return [
             _Fact(self._text("change.title"), [one_line(terms.title)]),
             _Fact(self._text("change.time"), starts),

@@ -61,7 +61,9 @@ class NewsWriter:
         digest = old.digest if old else ""
         if digest not in self._changes:
             zone = self._mailing.zone
-            self._changes[digest] = describe_changes(old, news.edition, self._language, zone)
+            self._changes[digest] = describe_changes(
+                old, news.edition, self._language, zone, self._mailing.conventions
+            )
         lapsed = news.newly_lapsed(login)
         if not (lapsed and self._mailing.allows_proxies):
             return self._changes[digest]

@@ -20,7 +20,7 @@ from quorate_counting.questions import Question
 from quorate_counting.result import Result
 from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.elections.roll_call import RollCall
-from quorate_office.i18n import format_time, translations
+from quorate_office.i18n import USUAL_CONVENTIONS, Conventions, format_time, translations
 from quorate_office.letters.agenda import AgendaItem, one_line
 from quorate_office.letters.mailing import Mailing, local_time
 from quorate_office.letters.meeting_changes import Passage
@@ -48,9 +48,10 @@ def describe_election(
     language: str,
     zone: tzinfo | None = UTC,
     roll_call: RollCall | None = None,
+    conventions: Conventions = USUAL_CONVENTIONS,
 ) -> list[str]:
     """Return paragraphs: each question with its outcome, and what else is published."""
-    gettext = translations(language).gettext
+    gettext = translations(language, conventions.shares_word).gettext
     paragraphs: list[str] = []
     named_votes = describe_roll_call(roll_call, publication, gettext, one_line)
     for index, (question, result) in enumerate(publication.counted):
@@ -59,7 +60,7 @@ def describe_election(
         paragraphs.append(f"{question_text}\n{outcome}".strip())
         if named_votes:
             paragraphs.append(_named_votes(named_votes[index], language))
-    if remarks := _remarks(publication, language, zone):
+    if remarks := _remarks(publication, language, zone, conventions):
         paragraphs.append("\n".join(remarks))
     notes = [*publication.about_sealed[FOOTER_LINES:], *_notes(publication, gettext)]
     if last_paragraph := "\n".join(one_line(note) for note in notes):
@@ -93,6 +94,7 @@ def describe_results(items: Sequence[ItemResult], mailing: Mailing, language: st
     """Return a passage for each item. That of a counted vote links to its full result."""
     link_label = Wording(language).plain("mail.results.open")
     colon = Wording(language).plain("colon")
+    gettext = translations(language, mailing.conventions.shares_word).gettext
     passages: list[Passage] = []
     for item in items:
         wording = AgendaItem(item.vote.draft).wording(is_whole=True, colon=colon)
@@ -100,8 +102,8 @@ def describe_results(items: Sequence[ItemResult], mailing: Mailing, language: st
         if item.publication is None:
             passages.append(Passage(heading, list(_without_result(item, language))))
         else:
-            lines = _counted(item, item.publication, translations(language).gettext)
-            remarks = _remarks(item.publication, language, mailing.zone)
+            lines = _counted(item, item.publication, gettext)
+            remarks = _remarks(item.publication, language, mailing.zone, mailing.conventions)
             link = mailing.page_url("result", item.vote.name)
             passages.append(Passage(heading, [*lines, *remarks], link, link_label))
     return passages
@@ -148,9 +150,11 @@ def _outcome(
     return f"{outcome}\n{dispute}".strip()
 
 
-def _remarks(publication: Publication, language: str, zone: tzinfo | None) -> list[str]:
+def _remarks(
+    publication: Publication, language: str, zone: tzinfo | None, conventions: Conventions
+) -> list[str]:
     def show_time(time_us: int) -> str:
-        return format_time(local_time(time_us, zone), language)
+        return format_time(local_time(time_us, zone), language, region=conventions.region)
 
     return describe_remarks(publication, translations(language).gettext, show_time, one_line)
 

@@ -50,9 +50,10 @@ def proxy_form(mailing: Mailing, language: str, name: str = "") -> str:
         return ""
     gettext = translations(language).gettext
     starts_us = mailing.ballot.opens_us if mailing.ballot else 0
-    return print_template("letters/proxy_form.html", language).render(
+    region, shares_word = mailing.conventions
+    return print_template("letters/proxy_form.html", language, shares_word).render(
         mailing=mailing,
-        starts=format_time(mailing.local(starts_us), language) if starts_us else "",
+        starts=format_time(mailing.local(starts_us), language, region=region) if starts_us else "",
         member=name,
         digest=wording_digest,
         names_of=partial(display_names, gettext=gettext),

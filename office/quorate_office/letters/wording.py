@@ -22,7 +22,14 @@ from quorate_counting.definition import ELECTION_CODES
 from quorate_counting.display import visible
 from quorate_counting.publishing import markup
 from quorate_counting.shares import WeightUnit
-from quorate_office.i18n import LANGUAGES, format_time, minute_after, translate_keyed, translations
+from quorate_office.i18n import (
+    LANGUAGES,
+    Edge,
+    format_time,
+    minute_after,
+    translate_keyed,
+    translations,
+)
 from quorate_office.i18n.plurals import inflect
 from quorate_office.letters.agenda import AgendaItem
 from quorate_office.letters.mailing import LetterElection, Mailing
@@ -428,15 +435,16 @@ _DURATION_UNITS = {"duration-day": 86_400, "duration-hour": 3_600, "duration-min
 class Wording:
     """The letters' texts in one language. Raises ValueError for an unknown language."""
 
-    def __init__(self, language: str) -> None:
+    def __init__(self, language: str, shares_word: str = "") -> None:
         if language not in LANGUAGES:
             raise ValueError(f"no language is called {language!a}")
         self._language = language
-        self._translations = translations(language)
+        self._translations = translations(language, shares_word)
+        self._shares_word = shares_word
         self._locale = self._text("locale")
 
     def _text(self, key: str) -> str:
-        return translate_keyed(self._language, f"letter:{key}", TEXTS[key])
+        return translate_keyed(self._language, f"letter:{key}", TEXTS[key], self._shares_word)
 
     def __call__(self, key: str, *, count: int | None = None, **values: object) -> Markup:
         """Return the text with this key, filled with `values`. `count` selects the plural form."""
@@ -501,8 +509,9 @@ class Wording:
         ballot = mailing.ballot
         if ballot is None or not ballot.restored_at_us:
             return []
-        time = format_time(mailing.local(ballot.restored_to_us), self._language)
-        restored = format_time(minute_after(mailing.local(ballot.restored_at_us)), self._language)
+        time = self._local_time(mailing, ballot.restored_to_us)
+        lost_until = minute_after(mailing.local(ballot.restored_at_us))
+        restored = format_time(lost_until, self._language, region=mailing.conventions.region)
         return [
             self.plain("restore.lost", time=time, restored=restored),
             self.plain("restore.check"),
@@ -543,7 +552,7 @@ class Wording:
             yield "\n".join([line, *item.outcomes(self._translations.gettext)])
 
     def _voting_time(self, mailing: Mailing, ballot: LetterElection) -> str:
-        ends = self._local_time(mailing, ballot.ends_us)
+        ends = self._local_time(mailing, ballot.ends_us, Edge.UNTIL)
         if not ballot.opens_us:
             return self.plain("letter.until", ends=ends)
         opens = self._local_time(mailing, ballot.opens_us)
@@ -556,8 +565,9 @@ class Wording:
         begins = self.plain("meeting.starts", starts=self._local_time(mailing, starts_us))
         return f"{begins} {how}"
 
-    def _local_time(self, mailing: Mailing, time_us: int) -> str:
-        return format_time(mailing.local(time_us), self._language)
+    def _local_time(self, mailing: Mailing, time_us: int, edge: Edge = Edge.START) -> str:
+        region = mailing.conventions.region
+        return format_time(mailing.local(time_us), self._language, region=region, edge=edge)
 
     def reference(self, ballot: LetterElection | None, letter: Letter) -> list[str]:
         """Return the lines at an invitation's foot, for voters who check. They have no markup."""

@@ -126,7 +126,7 @@ class Composer:
         self._publication = publication
         self._participation = participation
         self._roll_call = roll_call
-        self._wording = Wording(language)
+        self._wording = Wording(language, mailing.conventions.shares_word)
         self._text = cache(self._wording.plain)  # most texts are the same for every voter
         self._title = one_line(self._election.title or self._election.name)
         self._news = NewsWriter(news, mailing, language)
@@ -146,7 +146,11 @@ class Composer:
         """Return the paragraphs between the news and the button, the same for all voters."""
         if self._publication:
             return describe_election(
-                self._publication, self.language, self._mailing.zone, self._roll_call
+                self._publication,
+                self.language,
+                self._mailing.zone,
+                self._roll_call,
+                self._mailing.conventions,
             )
         if self._election.meeting:
             return self._meeting_paragraphs()

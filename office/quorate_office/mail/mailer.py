@@ -22,6 +22,7 @@ from typing import NamedTuple
 from quorate_client import Client, NotDone
 from quorate_client.errors import LocalError, local_error
 from quorate_office import sharing
+from quorate_office.i18n import Edge
 from quorate_office.letters.mailing import (
     election_or_meeting,
     is_set_up_in,
@@ -201,7 +202,8 @@ class Mailer(Carrier, Reminders, Tracking):
         logo = logo_part(self._folder / self.organisation.logo) if self.organisation.logo else ""
         publication = subject.publication
         if publication and subject.sealed:
-            about_sealed = tuple(describe_sealed(subject.sealed, language))
+            format_end = partial(self.organisation.format_time, language=language, edge=Edge.UNTIL)
+            about_sealed = tuple(describe_sealed(subject.sealed, language, format_end))
             publication = replace(publication, about_sealed=about_sealed)
         news = subject.meeting.news if subject.meeting else None
         colour = self.organisation.colour

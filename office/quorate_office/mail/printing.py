@@ -238,7 +238,15 @@ def prepare_letters(client: Client | None, codes: CodeList, order: Order) -> Let
         raise NoLettersError(message, recipients.others)
 
     words = order.words or mailer.words(name or "", order.kind)
-    mailing = Mailing(order.organisation, order.contact, sites, order.zone, election, words.text)
+    mailing = Mailing(
+        order.organisation,
+        order.contact,
+        sites,
+        order.zone,
+        election,
+        words.text,
+        conventions=mailer.organisation.conventions,
+    )
     mailing = with_portal(with_servers(mailing), folder)
     logins = [letter.name for letter in recipients.letters]
     printed = Printed(name, identity, logins, order.kind, meeting) if name and identity else None

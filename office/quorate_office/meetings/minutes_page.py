@@ -21,7 +21,14 @@ from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.publishing.sentences import Translate, format_weight
 from quorate_counting.result import Result
 from quorate_office.agenda_numbers import amended_number, vote_numbers
-from quorate_office.i18n import SOURCE_LANGUAGE, format_time, translations
+from quorate_office.i18n import (
+    SOURCE_LANGUAGE,
+    USUAL_CONVENTIONS,
+    Conventions,
+    format_clock,
+    format_time,
+    translations,
+)
 from quorate_office.letters.mailing import LetterElection
 from quorate_office.letters.wording import Wording
 from quorate_office.mail.mailings import summarise
@@ -48,24 +55,28 @@ class _AgendaItem(NamedTuple):
 class _Words:
     """Puts the minutes' times, numbers and votes into words. The template calls these methods."""
 
-    def __init__(self, minutes: Minutes, language: str, zone: tzinfo | None) -> None:
+    def __init__(
+        self, minutes: Minutes, language: str, zone: tzinfo | None, conventions: Conventions
+    ) -> None:
         self._minutes = minutes
         self._language = language
         self._zone = zone
         self._first_day = from_microseconds(minutes.meeting.began_us).astimezone(zone).date()
-        self.gettext = translations(language).gettext
+        self.gettext = translations(language, conventions.shares_word).gettext
+        self._region = conventions.region
         self.number = Wording(language).number
 
     def moment(self, microseconds: int) -> str:
         """Format a date and time."""
-        return format_time(from_microseconds(microseconds).astimezone(self._zone), self._language)
+        time = from_microseconds(microseconds).astimezone(self._zone)
+        return format_time(time, self._language, region=self._region)
 
     def clock(self, microseconds: int) -> str:
         """Format a time of day, with its date unless that is the meeting's first."""
         time = from_microseconds(microseconds).astimezone(self._zone)
         if time.date() == self._first_day:
-            return f"{time:%H:%M}"
-        return format_time(time, self._language, brief=True)
+            return format_clock(time, self._language, self._region)
+        return format_time(time, self._language, brief=True, region=self._region)
 
     def weight(self, amount: int) -> str:
         """Format a weight in the meeting's unit."""
@@ -138,13 +149,14 @@ class _Words:
         return [sentence.format(self.number(count)) for sentence, count in sentences if count]
 
 
-def write_minutes(
+def write_minutes(  # noqa: PLR0913 - how to write them
     minutes: Minutes,
     *,
     organisation: str = "",
     language: str = SOURCE_LANGUAGE,
     zone: tzinfo | None = None,
     links: Sequence[tuple[str, str]] = (),
+    conventions: Conventions = USUAL_CONVENTIONS,
 ) -> bytes:
     """Return the minutes as HTML in UTF-8.
 
@@ -154,10 +166,11 @@ def write_minutes(
         language: one of `quorate_office.i18n.LANGUAGES`.
         zone: the time zone of the times. None is this machine's.
         links: texts with their addresses, for a bar that is not printed.
+        conventions: the organisation's.
     """
     meeting = minutes.meeting
     terms = meeting.terms
-    words = _Words(minutes, language, zone)
+    words = _Words(minutes, language, zone, conventions)
     gettext = words.gettext
     # The last vote's quorum was a share of these members.
     last_presence = meeting.current.presence if meeting.current else None

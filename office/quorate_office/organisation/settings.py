@@ -13,6 +13,7 @@ Rule 4. If the folder has a subfolder `public`, saving copies there what the vot
 import re
 from collections.abc import Callable, Mapping
 from dataclasses import asdict, dataclass, field, fields, replace
+from datetime import datetime
 from pathlib import Path
 from typing import Any
 from zoneinfo import ZoneInfo
@@ -27,7 +28,16 @@ from quorate_common.messages import Message
 from quorate_counting.publishing.code_count import Way
 from quorate_office.accounts.store import AccountStore
 from quorate_office.disclosures import EVERYBODY, record_disclosure
-from quorate_office.i18n import DESK_LANGUAGES, LANGUAGES, SOURCE_LANGUAGE
+from quorate_office.i18n import (
+    DESK_LANGUAGES,
+    LANGUAGES,
+    SOURCE_LANGUAGE,
+    Conventions,
+    Edge,
+    format_time,
+)
+from quorate_office.i18n.regions import check_region
+from quorate_office.i18n.shares_word import MAX_WORD_CHARS, is_word
 from quorate_office.lan import lan_url
 from quorate_office.letters.mailing import LetterElection, Mailing, parse_root_url
 from quorate_office.organisation.colour import COLOUR_PATTERN, MIN_CONTRAST, contrast_with_white
@@ -48,6 +58,8 @@ PASSWORD_FILE_NAME = "mail-password"  # noqa: S105 - a file's name
 PUBLIC_FOLDER = "public"
 MAX_NAME_CHARS = 200
 LOGO_SUFFIXES = (".svg", ".png", ".webp", ".jpg", ".jpeg")
+_NEWER_SETTINGS = ("sign_in", "region", "shares_word")
+"""They are written only if they are set: earlier versions refuse a setting that is new to them."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,6 +76,8 @@ class Organisation:
         mail: the account that mail is sent through.
         colour: of the header and the buttons of members' pages and mails, as `#rrggbb`.
         sign_in: the provider that members can sign in with. Saving the provider sets it.
+        region: the country whose form of dates and times is used, such as `US`.
+        shares_word: the word in place of "weight" and "share", such as `tantièmes`.
     """
 
     name: str = ""
@@ -75,6 +89,8 @@ class Organisation:
     mail: MailAccount = field(default_factory=MailAccount)
     colour: str = ""
     sign_in: str = ""
+    region: str = ""
+    shares_word: str = ""
 
     def __post_init__(self) -> None:
         for name in ("name", "sign_in"):
@@ -91,6 +107,7 @@ class Organisation:
         if self.site:
             with checking("site"):
                 parse_root_url(self.site, allow_lan=True)
+        _check_conventions(self.conventions)
         try:
             _ = self.zone
         except (KeyError, ValueError, OSError):
@@ -143,8 +160,9 @@ class Organisation:
     def public_settings(self) -> bytes:
         """The content of a settings file that has only what the voting site shows."""
         table = {name: getattr(self, name) for name in PUBLIC_SETTINGS}
-        if not self.sign_in:
-            del table["sign_in"]
+        for name in _NEWER_SETTINGS:
+            if not table[name]:
+                del table[name]
         return tomli_w.dumps(table).encode()
 
     def publish(self, folder: Path) -> None:
@@ -166,13 +184,39 @@ class Organisation:
         """The time zone, or None for this machine's."""
         return ZoneInfo(self.time_zone) if self.time_zone else None
 
+    @property
+    def conventions(self) -> Conventions:
+        """How the organisation writes times and shares."""
+        return Conventions(self.region, self.shares_word)
+
+    def format_time(
+        self, at: datetime, language: str = "", *, brief: bool = False, edge: Edge = Edge.START
+    ) -> str:
+        """Write a time in the organisation's zone and region, by default in its language."""
+        local = at.astimezone(self.zone)
+        language = language or self.language
+        return format_time(local, language, brief=brief, region=self.region, edge=edge)
+
     def mailing(self, ballot: LetterElection | None) -> Mailing:
         """Return the settings of letters or mail for an election. Raises LocalError."""
         if not self.site:
             problem = "enter the address of the voting site in the settings first"
             raise SettingError("site", Message(problem, code="setting-no-site"))
         site = parse_root_url(self.site, allow_lan=True)
-        return Mailing(self.name, self.contact, (site,), self.zone, ballot)
+        return Mailing(
+            self.name, self.contact, (site,), self.zone, ballot, conventions=self.conventions
+        )
+
+
+def _check_conventions(conventions: Conventions) -> None:
+    try:
+        check_region(conventions.region)
+    except ValueError as error:
+        raise SettingError("region", str(error)) from None
+    if conventions.shares_word and not is_word(conventions.shares_word):
+        most = MAX_WORD_CHARS
+        problem = f"must be at most {most} letters, digits, spaces or hyphens, such as tantièmes"
+        raise SettingError("shares_word", Message(problem, code="setting-shares-word", most=most))
 
 
 def _write_if_changed(path: Path, content: bytes) -> None:
@@ -266,9 +310,9 @@ def _redirections(folder: Path, new: Organisation) -> list[Way]:
 
 def _to_toml(organisation: Organisation) -> bytes:
     table = asdict(organisation)
-    for name in ("colour", "sign_in"):
+    for name in ("colour", *_NEWER_SETTINGS):
         if not table[name]:
-            del table[name]  # earlier versions refuse a setting that they do not know
+            del table[name]
     return tomli_w.dumps(table).encode()
 
 

@@ -15,7 +15,7 @@ from quorate_client import LocalError
 from quorate_client.validation import from_microseconds
 from quorate_counting.publishing.sentences import Translate
 from quorate_office.accounts.store import AccountStore
-from quorate_office.i18n import format_time, translations
+from quorate_office.i18n import Edge, translations
 from quorate_office.mail import Mailer
 from quorate_office.mail.ledger import TRANSIENT
 from quorate_office.mail.message import Mail, one_line
@@ -181,7 +181,7 @@ def _to_member(
     values = {
         "title": title,
         "name": one_line(person.name),
-        "when": _format_local_time(organisation, at_us),
+        "when": organisation.format_time(from_microseconds(at_us)),
         "holder": one_line(person.holder),
         "contact": one_line(organisation.contact),
     }
@@ -202,7 +202,7 @@ def _to_officer(poll: Poll, organisation: Organisation, kind: int) -> Mail:
     paper = poll.election.paper
     values = {
         "title": title,
-        "when": _format_local_time(organisation, paper.deadline.ToMicroseconds()),
+        "when": organisation.format_time(poll.deadline, edge=Edge.UNTIL),
         "marks": str(paper.marks),
         "papers": str(paper.ballots),
     }
@@ -229,8 +229,3 @@ def _to_officer(poll: Poll, organisation: Organisation, kind: int) -> Mail:
     button = (gettext("Open the desk"), desk_url)
     paragraphs = [text % values for text in texts]
     return compose_note(organisation, subject % values, title, paragraphs, button)
-
-
-def _format_local_time(organisation: Organisation, at_us: int) -> str:
-    local_time = from_microseconds(at_us).astimezone(organisation.zone)
-    return format_time(local_time, organisation.language)

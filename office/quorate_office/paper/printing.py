@@ -8,6 +8,7 @@ from datetime import datetime
 from functools import partial
 from typing import NamedTuple
 
+import jinja2
 from babel.numbers import get_decimal_symbol
 from markupsafe import Markup
 
@@ -16,7 +17,7 @@ from quorate_counting.paper import offered
 from quorate_counting.publishing.rule_wording import describe_rules
 from quorate_counting.publishing.sentences import Translate, display_names
 from quorate_counting.questions import Question
-from quorate_office.i18n import format_time, translations
+from quorate_office.i18n import Edge, translations
 from quorate_office.organisation.settings import Organisation
 from quorate_office.paper import marking
 from quorate_office.paper.marking import Person
@@ -32,7 +33,6 @@ MAX_PAGES = 2000
 """The most ballots or slips in one document."""
 NO_WEIGHT = 0
 """Stands for the weight of a ballot paper that shows none."""
-_template = partial(print_template, "paper/printed.html")
 
 
 class Mark(NamedTuple):
@@ -84,7 +84,7 @@ def rare_weights(poll: Poll, people: Iterable[Person]) -> list[int]:
 
 def ballots(poll: Poll, organisation: Organisation, weights: Sequence[int]) -> bytes:
     """Return a ballot paper for each of these weights, which may be `NO_WEIGHT`."""
-    gettext = translations(organisation.language).gettext
+    gettext = translations(organisation.language, organisation.shares_word).gettext
     questions = [_as_printed(poll, question, gettext) for question in poll.definition.questions]
     return _render("ballots", poll, organisation, questions=questions, weights=weights[:MAX_PAGES])
 
@@ -127,22 +127,23 @@ def _render(part: str, poll: Poll, organisation: Organisation, **variables: obje
     """Render one part of `printed.html`. Its helpers take a language, since slips differ in it."""
     default_language = organisation.language
 
-    def time(moment: datetime, language: str = default_language, *, brief: bool = False) -> str:
-        return format_time(moment.astimezone(organisation.zone), language, brief=brief)
+    def template(language: str) -> jinja2.Template:
+        return print_template("paper/printed.html", language, organisation.shares_word)
 
     def share(weight: int, language: str = default_language) -> str:
         return poll.unit.format(weight, get_decimal_symbol(language))
 
-    page = _template(default_language).render(
+    page = template(default_language).render(
         variables,
         part=part,
         poll=poll,
         language=default_language,
         organisation=organisation,
         language_of=lambda person: language_of(poll.codes, person.login) or default_language,
-        gettext_in=lambda language: _template(language).globals["gettext"],
+        gettext_in=lambda language: template(language).globals["gettext"],
         number=format_roll_number,
         share=share,
-        time=time,
+        time=organisation.format_time,
+        end=partial(organisation.format_time, edge=Edge.ENDED),
     )
     return page.encode()

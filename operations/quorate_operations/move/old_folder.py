@@ -23,7 +23,16 @@ from quorate_operations.supervisor import run_up, shut_down
 from quorate_operations.supervisor.events import Event, Ready
 from quorate_operations.workspace import Workspace
 
-_SITE_SETTINGS = ("organisation", "contact", "language", "time_zone", "colour", "limits")
+_SITE_SETTINGS = (
+    "organisation",
+    "contact",
+    "language",
+    "time_zone",
+    "region",
+    "shares_word",
+    "colour",
+    "limits",
+)
 _MAX_NAMED = 10
 
 T = TypeVar("T")

@@ -13,7 +13,7 @@ import { addServers, getSite, hasAnyFailed, watchFailures } from "./api/http.js"
 import { checkBrowser } from "./crypto/onion.js";
 import { errorBox, paragraph, title } from "./ui/components.js";
 import { make, verbatim } from "./ui/dom.js";
-import { LANGUAGES, currentLanguage, errorMessage, loadCatalogues, localized, setLanguage, translate } from "./ui/i18n.js";
+import { LANGUAGES, currentLanguage, errorMessage, loadCatalogues, localized, setConventions, setLanguage, translate } from "./ui/i18n.js";
 import { isVoting, retranslateSteps, showStep } from "./ui/navigation.js";
 import { setHelp } from "./ui/notices.js";
 import { endLoginsForLink, startSession } from "./ui/session.js";

@@ -81,6 +81,7 @@ class TroubleReport(NamedTuple):
 
 async def report_troubles(ctx: DeskContext, troubles: Sequence[Trouble]) -> TroubleReport:
     """Return the notices for some troubles in the officer's language, and whether alerts work."""
-    worded = notices(troubles, ctx.language, ZoneInfo(ctx.zone), _commands(ctx.desk))
+    region = ctx.desk.organisation.region
+    worded = notices(troubles, ctx.language, ZoneInfo(ctx.zone), _commands(ctx.desk), region)
     is_anybody_told = await asyncio.to_thread(monitor_of(ctx.desk).reaches_anybody)
     return TroubleReport(worded, is_anybody_told)

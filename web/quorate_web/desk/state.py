@@ -124,6 +124,8 @@ class DeskSite(Site):
             "contact": organisation.contact,
             "logo": self.folder / organisation.logo if organisation.logo else None,
             "time_zone": organisation.time_zone or self.fallback_zone,
+            "region": organisation.region,
+            "shares_word": organisation.shares_word,
         }
         settings = self.settings.model_copy(update=branding)
         renderer = Renderer(settings, hidden)

@@ -36,6 +36,7 @@ from quorate_office.i18n import (
     read_catalogue,
 )
 from quorate_office.i18n.plurals import lacks_form
+from quorate_office.i18n.shares_word import VARIANTS, fit_variant
 from quorate_office.letters.wording import TEXTS as LETTER_TEXTS
 from quorate_web.i18n.messages import source_messages
 from quorate_web.server.i18n.errors import DESK_TEXTS, EXTRACTED_FILE
@@ -55,7 +56,7 @@ OTHER_SOURCES = (
 """Modules of other packages whose texts the pages show."""
 _FOR_VOTERS = re.compile(
     r"booth|counting/|letter:(?!trustee$|officer$)"
-    r"|office/(i18n|jobs/prox|letters|mail|meetings|paper|publishing|results)"
+    r"|office/(i18n/(?!desk_)|jobs/prox|letters|mail|meetings|paper|publishing|results)"
     r"|office/(answer_lines|named_votes|register)\b"
     r"|web/(site|server/(?!i18n/errors)|desk/portal/(?!templates/tested))"
     r"|web/desk/meetings/templates/(projector|macros)"
@@ -247,10 +248,26 @@ def booth_files(catalogues: Mapping[str, Catalog]) -> dict[Path, str]:
                 texts[f"={english}"] = message.string  # The booth's `_` looks a text up so.
         content = json.dumps(texts, ensure_ascii=False, indent=1)
         files[BOOTH / f"locales/{language}.json"] = f"{content}\n"
+    files[BOOTH / "shares_texts.json"] = _shares_texts(catalogues)
     script = BOOTH / "ui/i18n.js"
     language_names = _language_names(catalogues)
     files[script] = _BOOTH_LANGUAGES.sub(lambda _: language_names, script.read_text("utf-8"))
     return files
+
+
+def _shares_texts(catalogues: Mapping[str, Catalog]) -> str:
+    """Return the file with the booth's variants for an own word for shares, by language and key."""
+    english_texts = booth_texts() | {f"={text}": text for text in shared_booth_texts()}
+    by_language: dict[str, dict[str, str]] = {}
+    for language, catalogue in {SOURCE_LANGUAGE: Catalog(), **catalogues}.items():
+        texts = by_language.setdefault(language, {})
+        for key, english in english_texts.items():
+            variant = VARIANTS.get(english) or VARIANTS.get(page_form(english))
+            if variant:
+                message = catalogue.get(variant)
+                translation = str(message.string) if message and message.string else variant
+                texts[key] = fit_variant(english, translation)
+    return json.dumps(by_language, ensure_ascii=False, indent=1, sort_keys=True) + "\n"
 
 
 def trustee_files(catalogues: Mapping[str, Catalog]) -> dict[Path, str]:

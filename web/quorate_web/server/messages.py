@@ -5,7 +5,7 @@ from datetime import UTC, datetime, timedelta
 from quorate_client import CastBallot, CastBallotOutcome, ElectionDetails, ElectionState
 from quorate_office.sealed import restored
 from quorate_proto.v1.election_pb2 import Election
-from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.i18n import End, Text, lazy
 
 MessageTexts = tuple[Text, ...]
 """A title, followed by paragraphs."""
@@ -97,14 +97,14 @@ def why_not_open(details: ElectionDetails) -> MessageTexts | None:
         case _ if election.paper.awaited:
             return awaits_paper(election)
         case _:
-            return _CLOSED, lazy("It ended: %(when)s", when=election.end_time.ToDatetime(UTC))
+            return _CLOSED, lazy("It ended: %(when)s", when=End(election.end_time.ToDatetime(UTC)))
 
 
 def awaits_paper(election: Election) -> MessageTexts:
     """Return the message for an election whose count waits for its paper ballots."""
     explanation = lazy(
         "The count waits for the paper ballots, at the latest until %(when)s.",
-        when=election.paper.deadline.ToDatetime(UTC),
+        when=End(election.paper.deadline.ToDatetime(UTC)),
     )
     return lazy("Online voting is over"), explanation
 

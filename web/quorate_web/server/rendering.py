@@ -32,9 +32,19 @@ from quorate_counting.publishing.percentages import percentage
 from quorate_counting.publishing.rule_wording import describe_rules
 from quorate_counting.publishing.sentences import Translate, display_names
 from quorate_counting.questions import YES_NO_GRADES, Question
-from quorate_office.i18n import DESK_LANGUAGES, LANGUAGES, minute_after, translate_markup
+from quorate_office.i18n import (
+    DESK_LANGUAGES,
+    LANGUAGES,
+    Conventions,
+    Edge,
+    date_pattern,
+    midnight_pattern,
+    minute_after,
+    translate_markup,
+)
+from quorate_office.i18n.regions import regional_locale
 from quorate_record.formats.definition import format_fingerprint
-from quorate_web.server.i18n import Text
+from quorate_web.server.i18n import End, Text
 from quorate_web.server.i18n.errors import warning_texts
 from quorate_web.server.i18n.locales import LANGUAGE_NAMES, Localizer
 from quorate_web.server.middleware.security import content_security_policy
@@ -64,8 +74,9 @@ class Renderer:
         self.inline_policy = content_security_policy(settings.urls, styles).encode()
         """The security policy of a page that has `inline_styles`."""
         zone = ZoneInfo(settings.time_zone)
+        conventions = Conventions(settings.region, settings.shares_word)
         self.localizers: Mapping[Language, Localizer] = {
-            language: Localizer(language, zone) for language in LANGUAGES
+            language: Localizer(language, zone, conventions) for language in LANGUAGES
         }
         self._settings = settings
         self._environments: dict[Language, jinja2.Environment] = {}
@@ -193,11 +204,13 @@ def _environment(
     template_globals: Any = environment.globals
     template_globals.update(
         catalogue=localizer.catalogue,
+        date_pattern=date_pattern(localizer.language, settings.region),
         desk_languages={tag: LANGUAGE_NAMES[tag] for tag in DESK_LANGUAGES},
         gettext=partial(translate_markup, localizer.catalogue),
         language=localizer.language,
         languages=LANGUAGE_NAMES,
         site=settings,
+        time_locale=regional_locale(localizer.language, settings.region),
     )
     return environment
 
@@ -208,6 +221,7 @@ def _filters(localizer: Localizer, hidden: Sequence[Path]) -> dict[str, Any]:
     return {
         **FILTERS,
         "brief": localizer.format_short,
+        "brief_end": partial(localizer.format_short, edge=Edge.ENDED),
         "warning_texts": warning_texts,
         "ballot_label": partial(_choice_label, gettext=gettext),
         "ballot_grade": partial(_grade_label, gettext=gettext),
@@ -216,6 +230,8 @@ def _filters(localizer: Localizer, hidden: Sequence[Path]) -> dict[str, Any]:
         "fill": _fill,
         "mark_names": _mark_names,
         "moment": lru_cache(MAX_CACHED_TEXTS)(localizer.format_timestamp),
+        "until": lru_cache(MAX_CACHED_TEXTS)(localizer.format_end),
+        "ended": partial(localizer.format_timestamp, edge=Edge.ENDED),
         "number": localizer.format_number,
         "part_of": partial(percentage, gettext=gettext),
         "share": localizer.format_weight,
@@ -224,6 +240,10 @@ def _filters(localizer: Localizer, hidden: Sequence[Path]) -> dict[str, Any]:
         "localize": partial(_render_text, localizer, hidden=hidden),
         "localize_with_times": partial(_render_text_with_times, localizer),
         "time_element": lru_cache(MAX_CACHED_TEXTS)(partial(_time_element, localizer)),
+        "until_element": lru_cache(MAX_CACHED_TEXTS)(
+            partial(_time_element, localizer, edge=Edge.UNTIL)
+        ),
+        "ended_element": partial(_time_element, localizer, edge=Edge.ENDED),
         "since": from_microseconds,
         "span": localizer.format_duration,
         "utc": _utc,
@@ -250,22 +270,30 @@ def _render_text(localizer: Localizer, message: Text, hidden: Sequence[Path] = (
     return text
 
 
-def _time_element(localizer: Localizer, timestamp: datetime) -> Markup:
+def _time_element(localizer: Localizer, timestamp: datetime, edge: Edge = Edge.START) -> Markup:
     """Mark up a time, so that times.js can show it in the voter's own zone."""
     instant = timestamp.astimezone(UTC).isoformat(timespec="seconds")
-    return Markup('<time datetime="{}">{}</time>').format(
-        instant, localizer.format_timestamp(timestamp)
+    attribute = "data-start" if edge is Edge.START else "data-end"
+    midnight = midnight_pattern(localizer.language, edge)
+    return Markup('<time datetime="{}" {}="{}">{}</time>').format(
+        instant, attribute, midnight, localizer.format_timestamp(timestamp, edge)
     )
 
 
 def _render_text_with_times(localizer: Localizer, message: Text) -> Markup:
     """Translate a text, with a `time` element for each time in it."""
     text = escape(_render_text(localizer, message))
-    timestamps = [value for value in message.values.values() if isinstance(value, datetime)]
     # Two times in the same minute have one text, which must be replaced only once.
-    by_text = {localizer.format_timestamp(timestamp): timestamp for timestamp in timestamps}
-    for formatted, timestamp in by_text.items():
-        text = text.replace(formatted, _time_element(localizer, timestamp))
+    elements: dict[str, Markup] = {}
+    for value in message.values.values():
+        if isinstance(value, End):
+            elements[localizer.format_end(value.at)] = _time_element(
+                localizer, value.at, Edge.UNTIL
+            )
+        elif isinstance(value, datetime):
+            elements[localizer.format_timestamp(value)] = _time_element(localizer, value)
+    for formatted, element in elements.items():
+        text = text.replace(formatted, element)
     return text
 
 

@@ -29,6 +29,8 @@ from quorate_common.logs import LogFormat
 from quorate_common.messages import describe_setting_error
 from quorate_office.accounts.address import PORTAL_PATH
 from quorate_office.i18n import LANGUAGES
+from quorate_office.i18n.regions import check_region
+from quorate_office.i18n.shares_word import MAX_WORD_CHARS, is_word
 from quorate_office.lan import is_lan_address
 from quorate_office.organisation.colour import (
     COLOUR_PATTERN,
@@ -133,12 +135,16 @@ class Settings(BaseModel):
     """The language for browsers that ask for none of the available ones, such as `en` or `de`."""
     time_zone: str = "UTC"
     """The time zone for certificates and for browsers without JavaScript: `Europe/Berlin`."""
+    region: str = ""
+    """The country whose form of dates and times is used, such as `US`."""
+    shares_word: str = ""
+    """The word in place of "weight" and "share", such as `tantièmes`."""
     logo: Path | None = None
     """The logo at the top of every page: SVG, PNG, WebP or JPEG, at most 256 KiB."""
     colour: Annotated[str, Field(pattern=COLOUR_PATTERN)] = USUAL_COLOUR
     """The colour of the header and buttons, as `#rrggbb`. It must be dark enough for white."""
     desk_folder: Path | None = None
-    """A desk's folder. Its name, logo, colour, contact, language and time zone override these.
+    """A desk's folder. Its settings override those from `organisation` to `colour`.
 
     Once a desk is shared, they come from the cluster instead.
     """
@@ -211,6 +217,19 @@ class Settings(BaseModel):
             ZoneInfo(value)
         except (KeyError, ValueError, OSError):
             raise ValueError("there is no such time zone; write it as Europe/Berlin") from None
+        return value
+
+    @field_validator("region")
+    @classmethod
+    def _is_region(cls, value: str) -> str:
+        check_region(value)
+        return value
+
+    @field_validator("shares_word")
+    @classmethod
+    def _is_word(cls, value: str) -> str:
+        if value and not is_word(value):
+            raise ValueError(f"must be at most {MAX_WORD_CHARS} letters, digits, spaces or hyphens")
         return value
 
     @field_validator("colour")

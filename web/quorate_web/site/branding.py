@@ -57,6 +57,8 @@ def _overridden(settings: Settings, organisation: Organisation, logo: Path | Non
         "contact": organisation.contact,
         "colour": organisation.colour,
         "time_zone": organisation.time_zone,
+        "region": organisation.region,
+        "shares_word": organisation.shares_word,
         "logo": logo,
         # Members sign in only at a portal that has a host name of its own.
         "sign_in": "" if settings.portal_upstream else organisation.sign_in,

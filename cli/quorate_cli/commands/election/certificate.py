@@ -1,18 +1,20 @@
 """`quorate election certificate`: the result as a document to print and sign."""
 
+from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import Annotated
-from zoneinfo import ZoneInfo
 
 import typer
 
 from quorate_cli.options.common import NameArgument, Settings, file_option, with_settings
-from quorate_cli.options.locale import Language, check_zone, document_language
+from quorate_cli.options.locale import Language, check_zone, document_language, readable_settings
 from quorate_cli.output import console
 from quorate_cli.output.results import require_available
 from quorate_client.files.io import write_file
 from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH
 from quorate_office.code_count import count_in_folder
+from quorate_office.i18n import Edge
 from quorate_office.named_votes import find_roll_call
 from quorate_office.publishing import fetch_publication, with_tellers, write_certificate
 
@@ -52,7 +54,7 @@ def certificate(  # noqa: PLR0913 - one argument per option
             "--zone",
             metavar="NAME",
             callback=check_zone,
-            help="Time zone for the dates, such as Europe/Berlin. Default: this machine's.",
+            help="Time zone for the dates, such as Europe/Berlin. Default: the organisation's.",
         ),
     ] = None,
 ) -> None:
@@ -69,10 +71,16 @@ def certificate(  # noqa: PLR0913 - one argument per option
     if settings.json:
         raise typer.BadParameter("a certificate is HTML; for JSON, use `quorate election result`")
     language_tag = language.value if language else document_language(Path())
+    stored = readable_settings(Path())
+    if zone is not None:
+        stored = replace(stored, time_zone=zone)
+    format_end = partial(stored.format_time, language=language_tag, edge=Edge.UNTIL)
     with settings.client() as client:
         results = client.get_results(name)
         require_available(results)
-        publication = fetch_publication(client, name, results, language=language_tag)
+        publication = fetch_publication(
+            client, name, results, language=language_tag, format_end=format_end
+        )
         publication = with_tellers(client, Path(), publication)
         code_count = count_in_folder(client, Path(), name)
         profile = settings.profile()
@@ -82,7 +90,8 @@ def certificate(  # noqa: PLR0913 - one argument per option
         publication,
         organisation=organisation,
         language=language_tag,
-        zone=None if zone is None else ZoneInfo(zone),
+        zone=stored.zone,
+        conventions=stored.conventions,
         code_count=code_count,
         roll_call=roll_call,
     )

@@ -100,7 +100,13 @@ def minutes(  # noqa: PLR0913 - one argument per option
         page = f"{json.dumps(_minutes_json(content), indent=2)}\n".encode()
     else:
         time_zone = ZoneInfo(zone) if zone else organisation.zone
-        page = write_minutes(content, organisation=organisation.name, language=tag, zone=time_zone)
+        page = write_minutes(
+            content,
+            organisation=organisation.name,
+            language=tag,
+            zone=time_zone,
+            conventions=organisation.conventions,
+        )
     if to is None:
         console.print_bytes(page)
         return

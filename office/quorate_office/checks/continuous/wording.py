@@ -5,7 +5,7 @@ trouble, what that means for voting, and what to do.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
-from datetime import datetime, tzinfo
+from datetime import tzinfo
 from itertools import groupby
 from typing import NamedTuple
 
@@ -203,21 +203,22 @@ def notices(
     language: str,
     zone: tzinfo | None,
     commands: Commands | None = None,
+    region: str = "",
 ) -> list[Notice]:
     """Return the notices for some troubles, the most urgent first."""
     all_notices: list[Notice] = []
     by_urgency = sorted(troubles, key=lambda trouble: trouble.key.rank())
     for _words, related in groupby(by_urgency, lambda trouble: _words_for(trouble.key)):
-        all_notices.append(_notice(list(related), language, zone, commands or {}))
+        all_notices.append(_notice(list(related), language, zone, commands or {}, region))
     return all_notices
 
 
 def _notice(
-    related: Sequence[Trouble], language: str, zone: tzinfo | None, commands: Commands
+    related: Sequence[Trouble], language: str, zone: tzinfo | None, commands: Commands, region: str
 ) -> Notice:
     gettext = translations(language).gettext
     words = _words_for(related[0].key)
-    facts = [_describe(trouble, language, zone) for trouble in related]
+    facts = [_describe(trouble, language, zone, region) for trouble in related]
     reasons = [trouble.reason for trouble in related if trouble.reason]
     advice: list[tuple[str, str]] = []
     for trouble in related:
@@ -253,7 +254,9 @@ def compose_alert(  # noqa: PLR0913 - all that an alert is made of
     organisation = organisation.for_officers
     gettext = translations(organisation.language).gettext
     # A section is a list of lines, of which the first is its title.
-    begun_notices = notices(begun, organisation.language, organisation.zone, commands)
+    begun_notices = notices(
+        begun, organisation.language, organisation.zone, commands, organisation.region
+    )
     sections = [_notice_section(organisation, notice) for notice in begun_notices]
     sections += _ending_sections(organisation, ended, lacking_records)
 
@@ -292,7 +295,7 @@ def _ending_sections(
         keys = list(related)
         entries = [ended[key] for key in keys]
         since = min(entry.since for entry in entries)
-        when = _format_time(since, organisation.language, organisation.zone)
+        when = organisation.format_time(since)
         lines = [gettext(words.ended), gettext(_("The problem began %(when)s.")) % {"when": when}]
         names = dict.fromkeys(key.subject for key in keys if key.kind in _NAMED)
         if names:
@@ -324,7 +327,7 @@ def _compose_mail(
     return compose_note(organisation, f"{name}: {subject}", title, [*paragraphs, footer])
 
 
-def _describe(trouble: Trouble, language: str, zone: tzinfo | None) -> str:
+def _describe(trouble: Trouble, language: str, zone: tzinfo | None, region: str) -> str:
     """Return a trouble's own line in its notice, or "" if the title says everything."""
     _words, text = _KINDS[trouble.key.kind]
     if trouble.has_full_disk:
@@ -333,20 +336,19 @@ def _describe(trouble: Trouble, language: str, zone: tzinfo | None) -> str:
         text = _PLANNED
     if not text or (trouble.time is None and "%(when)s" in text):
         return ""
+    when = ""
+    if trouble.time:
+        when = format_time(trouble.time.astimezone(zone), language, region=region)
     return translations(language).gettext(text) % {
         "name": trouble.key.subject,
         "free": format_decimal(trouble.free_bytes // 1_000_000, locale=language),
-        "when": _format_time(trouble.time, language, zone) if trouble.time else "",
+        "when": when,
     }
 
 
 def _reason_lines(organisation: Organisation, reasons: Sequence[str]) -> list[str]:
     text = translations(organisation.language).gettext(_("Reason: %(reason)s"))
     return [text % {"reason": reason} for reason in dict.fromkeys(reasons) if reason]
-
-
-def _format_time(timestamp: datetime, language: str, zone: tzinfo | None) -> str:
-    return format_time(timestamp.astimezone(zone), language)
 
 
 def _words_for(key: Key) -> _Words:

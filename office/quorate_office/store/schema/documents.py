@@ -8,7 +8,17 @@ from quorate_office.store.schema.table import Holds, Table
 
 MAX_DOCUMENT_BYTES = 64 << 20
 SETTINGS_FILE = "organisation.toml"
-PUBLIC_SETTINGS = ("name", "logo", "time_zone", "language", "contact", "colour", "sign_in")
+PUBLIC_SETTINGS = (
+    "name",
+    "logo",
+    "time_zone",
+    "language",
+    "contact",
+    "colour",
+    "sign_in",
+    "region",
+    "shares_word",
+)
 """The settings that the voting site shows."""
 MAX_LOGO_BYTES = 256 << 10
 

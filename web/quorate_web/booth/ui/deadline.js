@@ -112,7 +112,7 @@ export class Deadline {
     if (this.isOver) return [["deadline.over", {}]];
     const minutes = Math.floor(this.#leftMs / MINUTE_MS);
     /** @type {[string, import("./i18n.js").Values]} */
-    const until = ["fill.until", { when: new Date(ends) }];
+    const until = ["fill.until", { when: { end: new Date(ends) } }];
     if (minutes >= WARNING_MINUTES) return [until];
     return [until, minutes ? ["deadline.minutes", { count: minutes }] : ["deadline.last-minute", {}]];
   }

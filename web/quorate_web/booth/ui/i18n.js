@@ -14,11 +14,41 @@ import { make, verbatim } from "./dom.js";
 
 export const LANGUAGES = Object.freeze({"en": "English", "de": "Deutsch", "es": "Español", "fr": "Français", "it": "Italiano", "nl": "Nederlands", "pl": "Polski", "pt": "Português"});
 
-/** @typedef {Record<string, string | number | Date>} Values */
+/** A value of a text. `{end}` is a time that ends a period. @typedef {string | number | Date | {end: Date}} Value */
+/** @typedef {Record<string, Value>} Values */
 
 /** The texts of each language. @type {Record<string, Record<string, string>>} */
 const catalogues = {};
 let language = "en";
+/** How each language writes times in the organisation's region. @type {Record<string, {locale: string, pattern: string}>} */
+let regionalTimes = {};
+/** In each language, the texts with the organisation's word for shares. @type {Record<string, Record<string, string>>} */
+let sharesTexts = {};
+let sharesWord = "";
+/** As `is_word` of `quorate_office.i18n.shares_word`, so that a server cannot add sentences to a warning. */
+const WORD = /^[\p{L}\p{M}\p{N} ./()’-]{1,30}$/u;
+const LONGEST_SYMBOL = 2;
+
+/**
+ * Take the organisation's region and its word for shares. If its texts do not load, the usual ones stay.
+ *
+ * @param {{regional_times?: typeof regionalTimes, shares_word?: string}} site
+ */
+export async function setConventions(site) {
+  regionalTimes = site.regional_times ?? {};
+  if (!site.shares_word || !WORD.test(site.shares_word)) return;
+  sharesWord = site.shares_word;
+  sharesTexts = await getJson("/booth/shares_texts.json", {}, "").catch(() => ({}));
+}
+
+/** Return a text in the current language, or undefined. @param {string} key */
+function lookUp(key) {
+  const variant = sharesTexts[language]?.[key];
+  if (!variant) return catalogues[language][key];
+  const isSymbol = sharesWord.length <= LONGEST_SYMBOL;
+  const capitalised = isSymbol ? sharesWord : sharesWord[0].toUpperCase() + sharesWord.slice(1);
+  return variant.replaceAll("{Shares}", capitalised).replaceAll("{shares}", sharesWord);
+}
 
 /**
  * Fetch the texts of one language, from another web server if this one has gone. Throws Unavailable.
@@ -64,7 +94,7 @@ export const translate = (key, values = {}) =>
  * @param {string | number | Record<string, string | number>} [values] by name, or the one for `{}`
  */
 export const _ = (english, values = {}) =>
-  inflect(catalogues[language][`=${english}`] ?? english, values).replace(/\{(\w*)\}|%\((\w+)\)s/g, (_all, a, b) =>
+  inflect(lookUp(`=${english}`) ?? english, values).replace(/\{(\w*)\}|%\((\w+)\)s/g, (_all, a, b) =>
     String(typeof values === "object" ? values[a ?? b] : values),
   );
 
@@ -104,8 +134,7 @@ export const keyForReason = (reason, key) => (reason === RESTORED ? "annulled.re
 
 /** @param {string} key @param {Values} values */
 function template(key, values) {
-  const words = catalogues[language];
-  return inflect((values.count === 1 ? words[`${key}.one`] : undefined) ?? words[key] ?? sentence(key), values);
+  return inflect((values.count === 1 ? lookUp(`${key}.one`) : undefined) ?? lookUp(key) ?? sentence(key), values);
 }
 
 /**
@@ -149,7 +178,7 @@ export const localized = (key, values = {}) =>
     span.replaceChildren(...pieces.map((piece, at) => (at % 2 ? inserted(values[piece]) : piece)));
   });
 
-/** @param {string | number | Date} value */
+/** @param {Value} value */
 const inserted = (value) => (typeof value === "string" ? verbatim("bdi", value) : written(value));
 
 /**
@@ -176,10 +205,13 @@ export function retranslate(root) {
   for (let node = /** @type {any} */ (root); node; node = walker.nextNode()) node.retranslate?.();
 }
 
-/** @param {string | number | Date} value */
+/** @param {Value} value */
 function written(value) {
   if (typeof value === "number") return new Intl.NumberFormat(language).format(value);
   // Not `instanceof`: where something has wrapped the page's `Date`, a worker's dates fail that test.
   if (!value || typeof value === "string") return String(value ?? "");
-  return formatTime(value, language, _("EEEE, d MMMM yyyy"));
+  const { locale, pattern = _("EEEE, d MMMM yyyy") } = regionalTimes[language] ?? {};
+  const keep = { date: "{date}" };
+  if ("end" in value) return formatTime(value.end, language, pattern, { locale, end: _("the end of {date}", keep) });
+  return formatTime(value, language, pattern, { locale, start: _("{date} (start of day)", keep) });
 }

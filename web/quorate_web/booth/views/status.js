@@ -146,7 +146,7 @@ class Monitor {
     if (status.stage !== "OPEN") this.element.closest("details")?.setAttribute("open", "");
     if (status.paper_until) {
       this.#isFinished = true; // that can take weeks; the button still asks
-      this.#showStage("stage.paper", { when: new Date(status.paper_until) });
+      this.#showStage("stage.paper", { when: { end: new Date(status.paper_until) } });
       return;
     }
     if (status.stage === "ANNULLED") this.#heading.replaceChildren(localized("cast.annulled"));
@@ -154,9 +154,9 @@ class Monitor {
     const hasDeadline = status.stage === "PROVISIONAL" && definition.complaints > 0;
     const key = hasDeadline ? "stage.PROVISIONAL" : keyFor(definition, `stage.${status.stage}`);
     this.#showStage(keyForReason(status.annulled_because, key), {
-      ends: new Date(status.ends),
+      ends: { end: new Date(status.ends) },
       who: status.waits_for,
-      until: new Date(status.complaints_until),
+      until: { end: new Date(status.complaints_until) },
       reason: status.annulled_because,
     });
     this.resultLink.hidden = !HAS_RESULT.has(status.stage);

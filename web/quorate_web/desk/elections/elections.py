@@ -18,7 +18,7 @@ from quorate_web.desk.fields import FormError
 from quorate_web.desk.mail.mail_state import sender_of
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
-from quorate_web.server.i18n import lazy
+from quorate_web.server.i18n import End, lazy
 from quorate_web.server.request import redirect
 
 
@@ -86,7 +86,7 @@ async def confirm(ctx: DeskContext) -> Response:
     ):
         error = lazy(
             "The time for complaints ends: %(when)s. You can confirm the result only after that.",
-            when=until,
+            when=End(until),
         )
         return await show_error(ctx, error)
     return await submit(ctx, lambda client, name: manage.confirm(client, ctx.desk.folder, name).act)

@@ -6,7 +6,6 @@ from functools import partial
 
 from starlette.responses import Response
 
-from quorate_client.validation import from_microseconds
 from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH, Certificate, NamedVotes
 from quorate_counting.publishing.certificate import certificate as word_certificate
 from quorate_counting.publishing.code_count import describe_code_count
@@ -15,6 +14,7 @@ from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.publishing.sentences import Translate
 from quorate_office.named_votes import describe_roll_call, find_roll_call
 from quorate_office.publishing import find_publication, with_tellers
+from quorate_office.results import certificate_times
 from quorate_web.desk.elections.code_count import read_disclosed
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.page import Page
@@ -76,10 +76,7 @@ async def certificate(ctx: DeskContext) -> Response:
     with_names = await ctx.desk.run(
         partial(with_tellers, folder=ctx.desk.folder, publication=publication)
     )
-
-    def format_time(microseconds: int) -> str:
-        return localizer.format_timestamp(from_microseconds(microseconds))
-
+    format_time = certificate_times(publication, localizer.format_timestamp)
     gettext = localizer.catalogue.gettext
     disclosed = await read_disclosed(ctx, name)
     about_codes = describe_code_count(disclosed.code_count, gettext)
@@ -105,4 +102,6 @@ async def read_named_votes(
 
 
 async def _publication(ctx: DeskContext, name: str, language: str) -> Publication | None:
-    return await ctx.desk.run(partial(find_publication, name=name, language=language))
+    format_end = ctx.site.renderer.localizers[language].format_end
+    find = partial(find_publication, name=name, language=language, format_end=format_end)
+    return await ctx.desk.run(find)

@@ -74,6 +74,7 @@ async def minutes(ctx: DeskContext) -> Response:
         language=language,
         zone=ZoneInfo(ctx.zone),
         links=links,
+        conventions=ctx.desk.organisation.conventions,
     )
     response = document_response(page)
     if is_download:

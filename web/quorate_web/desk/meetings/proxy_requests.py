@@ -145,7 +145,15 @@ async def blank_form(ctx: DeskContext) -> Response:
     sender = ctx.desk.organisation
     portal = await asyncio.to_thread(portal_for, ctx.desk)
     zone = ZoneInfo(ctx.zone)
-    mailing = Mailing(sender.name, sender.contact, (), zone, ballot=about, portal=portal)
+    mailing = Mailing(
+        sender.name,
+        sender.contact,
+        (),
+        zone,
+        ballot=about,
+        portal=portal,
+        conventions=sender.conventions,
+    )
     return document_response(blank_proxy_form(mailing, sender.language).encode())
 
 

@@ -9,9 +9,12 @@ from zoneinfo import available_timezones
 from starlette.responses import RedirectResponse, Response
 
 from quorate_office.i18n import SOURCE_LANGUAGE
+from quorate_office.i18n.regions import proposed_region, region_names
+from quorate_office.i18n.shares_word import MAX_WORD_CHARS, tidy_word
 from quorate_office.organisation.colour import USUAL_COLOUR
 from quorate_office.organisation.mail_account import SettingError
 from quorate_office.organisation.settings import MAX_NAME_CHARS, Organisation, change_settings
+from quorate_proto.signing.folding import fold
 from quorate_web.desk.fields import FieldError, FormError
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page, offline_page
@@ -45,6 +48,8 @@ class SettingsPage(Page):
 
     organisation: Organisation
     zones: Sequence[tuple[str, str]]
+    regions: Sequence[tuple[str, str]]
+    max_word_chars: int
     default_colour: str
     max_name_chars: int
     has_recovery_file: bool
@@ -64,6 +69,9 @@ class SettingsForm:
     site: str
     colour: str
     removes_logo: bool
+    region: str | None = None
+    """Like `shares_word`, it is None from a page of an earlier release, which keeps the setting."""
+    shares_word: str | None = None
 
     def apply(self, stored: Organisation) -> Organisation:
         """Return the stored settings with these values. Raises SettingError."""
@@ -72,6 +80,8 @@ class SettingsForm:
             name=self.name,
             contact=self.contact,
             time_zone=self.time_zone,
+            region=stored.region if self.region is None else self.region,
+            shares_word=stored.shares_word if self.shares_word is None else self.shares_word,
             language=self.language,
             site=self.site,
             colour=self.colour,
@@ -97,6 +107,8 @@ def parse_settings_form(form: Form) -> SettingsForm:
         site=site,
         colour=colour,
         removes_logo=form.is_set("remove_logo"),
+        region=form.text("region") if "region" in form else None,
+        shares_word=tidy_word(form.text("shares_word")) if "shares_word" in form else None,
     )
 
 
@@ -117,6 +129,24 @@ def _zone_label(zone: str) -> str:
     return f"{city} ({area})" if area else city
 
 
+def _region_options(language: str) -> list[tuple[str, str]]:
+    """Return the regions with their names, by name, after an empty option."""
+    regions = sorted(region_names(language).items(), key=lambda region: fold(region[1]))
+    return [("", ""), *regions]
+
+
+def _browsers_region(ctx: DeskContext, zone: str) -> str:
+    """Return the region that an officer's browser proposes while the organisation is set up."""
+    accepted = ctx.request.headers.get("accept-language", "")
+    first_language = accepted.partition(",")[0].partition(";")[0].strip()
+    return proposed_region(first_language, zone)
+
+
+def _first_region(ctx: DeskContext, stored: Organisation) -> str:
+    """Return the stored region. Only an organisation that has no name yet gets the browser's."""
+    return stored.region if stored.region or stored.name else _browsers_region(ctx, ctx.zone)
+
+
 @offline_page
 async def settings(ctx: DeskContext) -> Response:
     """Show the settings as a form."""
@@ -125,6 +155,8 @@ async def settings(ctx: DeskContext) -> Response:
         "name": [stored.name],
         "contact": [stored.contact],
         "time_zone": [ctx.zone],
+        "region": [_first_region(ctx, stored)],
+        "shares_word": [stored.shares_word],
         "language": [ctx.member_language],
         "site": [stored.site],
         "colour": [stored.colour or USUAL_COLOUR],
@@ -159,6 +191,7 @@ async def welcome(ctx: DeskContext) -> Response:
             contact=ctx.form.text("contact") or stored.contact,
             language=ctx.language if stored.language == SOURCE_LANGUAGE else stored.language,
             time_zone=stored.time_zone if ctx.desk.hosted else ctx.zone,
+            region=_first_region(ctx, stored),
         )
         await asyncio.to_thread(change_settings, ctx.desk.folder, change)
     has_member_list = any(upload.name for upload in ctx.files.values())
@@ -169,12 +202,13 @@ async def welcome(ctx: DeskContext) -> Response:
 
 @desk_page
 async def assume_zone(ctx: DeskContext) -> Response:
-    """Take the time zone of the officer's browser, unless the organisation has one."""
+    """Take the time zone of the officer's browser and its region, unless the zone is set."""
     stored = Organisation.load(ctx.desk.folder)
     zone = ctx.form.value("zone")
     if stored.time_zone or zone not in available_timezones():
         return Response(status_code=409)
-    await asyncio.to_thread(change_settings, ctx.desk.folder, partial(replace, time_zone=zone))
+    change = partial(replace, time_zone=zone, region=stored.region or _browsers_region(ctx, zone))
+    await asyncio.to_thread(change_settings, ctx.desk.folder, change)
     return Response(status_code=204)
 
 
@@ -190,6 +224,8 @@ def _show_form(ctx: DeskContext, filled: FormFields, errors: Sequence[FieldError
     page = SettingsPage(
         organisation=ctx.desk.organisation,
         zones=zone_options(ctx.zone),
+        regions=_region_options(ctx.language),
+        max_word_chars=MAX_WORD_CHARS,
         default_colour=USUAL_COLOUR,
         max_name_chars=MAX_NAME_CHARS,
         has_recovery_file=recovery.is_offered(ctx),

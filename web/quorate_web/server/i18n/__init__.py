@@ -5,7 +5,14 @@ English is the source text, in code and templates; `quorate_office.i18n` has the
 lower layers, and `quorate_web.i18n.update` maintains the catalogues.
 """
 
+from datetime import datetime
 from typing import NamedTuple
+
+
+class End(NamedTuple):
+    """A text's value that is the end of a period, so that midnight belongs to the day before."""
+
+    at: datetime
 
 
 class Text(NamedTuple):

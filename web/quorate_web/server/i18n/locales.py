@@ -12,8 +12,15 @@ from babel.units import format_unit
 
 from quorate_counting.display import isolated
 from quorate_counting.shares import WeightUnit
-from quorate_office.i18n import LANGUAGES, format_time, translations
-from quorate_web.server.i18n import Text
+from quorate_office.i18n import (
+    LANGUAGES,
+    USUAL_CONVENTIONS,
+    Conventions,
+    Edge,
+    format_time,
+    translations,
+)
+from quorate_web.server.i18n import End, Text
 from quorate_web.server.settings import Language
 
 _UNIT_SECONDS = {"day": 86_400, "hour": 3_600, "minute": 60}
@@ -31,9 +38,12 @@ LANGUAGE_NAMES: Mapping[Language, str] = {
 
 
 class Localizer:
-    """Formats for one language and the organisation's time zone."""
+    """Formats for one language and the organisation's time zone and conventions."""
 
-    def __init__(self, language: Language, zone: tzinfo) -> None:
+    def __init__(
+        self, language: Language, zone: tzinfo, conventions: Conventions = USUAL_CONVENTIONS
+    ) -> None:
+        self.conventions = conventions
         self.language = language
         self.locale = Locale.parse(language)
         self._zone = zone
@@ -41,7 +51,7 @@ class Localizer:
     @cached_property
     def catalogue(self) -> NullTranslations:
         """The translations, which are read when a page first needs them."""
-        return translations(self.language)
+        return translations(self.language, self.conventions.shares_word)
 
     def render(self, message: Text) -> str:
         """Translate a text and fill in its values."""
@@ -52,19 +62,28 @@ class Localizer:
     def _format_value(self, value: object) -> object:
         if isinstance(value, datetime):
             return self.format_timestamp(value)
+        if isinstance(value, End):
+            return self.format_end(value.at)
         if isinstance(value, str):
             return isolated(value)  # A right-to-left name must not reorder the sentence.
         if isinstance(value, Text):
             return self.render(value)
         return value
 
-    def format_timestamp(self, timestamp: datetime) -> str:
+    def format_timestamp(self, timestamp: datetime, edge: Edge = Edge.START) -> str:
         """Format a time with its weekday and time zone."""
-        return format_time(to_zone(timestamp, self._zone), self.language)
+        local = to_zone(timestamp, self._zone)
+        return format_time(local, self.language, region=self.conventions.region, edge=edge)
 
-    def format_short(self, timestamp: datetime) -> str:
+    def format_end(self, timestamp: datetime) -> str:
+        """Format the end of a period, to follow "until"."""
+        return self.format_timestamp(timestamp, Edge.UNTIL)
+
+    def format_short(self, timestamp: datetime, edge: Edge = Edge.START) -> str:
         """Format a time briefly, for a table."""
-        return format_time(to_zone(timestamp, self._zone), self.language, brief=True)
+        local = to_zone(timestamp, self._zone)
+        region = self.conventions.region
+        return format_time(local, self.language, brief=True, region=region, edge=edge)
 
     def format_duration(self, seconds: int) -> str:
         """Format a duration in its two largest units: `3 days, 4 hours`."""

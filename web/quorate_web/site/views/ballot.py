@@ -48,7 +48,7 @@ from quorate_web.server.ballot_form import (
     summarize_answer,
 )
 from quorate_web.server.form import FormFields
-from quorate_web.server.i18n import lazy
+from quorate_web.server.i18n import End, lazy
 from quorate_web.server.page import Page
 from quorate_web.server.request import RequestContext, cross_origin, page, redirect
 from quorate_web.server.session import Session
@@ -264,7 +264,7 @@ async def time_left(ctx: RequestContext) -> Response:
     except NotFound:  # The officers have withdrawn it.
         return JSONResponse({"left_ms": 0})
     ends = details.election.end_time.ToDatetime(UTC)
-    until = lazy("Open until %(when)s.", when=ends)
+    until = lazy("Open until %(when)s.", when=End(ends))
     localizer = ctx.site.renderer.localizers[ctx.language]
     return JSONResponse(
         {

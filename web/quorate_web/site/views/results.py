@@ -15,10 +15,11 @@ from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sections import Section, sections
 from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.publishing import describe_sealed, read_publication
+from quorate_office.results import FormatEnd, certificate_times
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.record_pb2 import GetSealedElectionResponse
-from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.i18n import End, Text, lazy
 from quorate_web.server.messages import MessageTexts, annulled, awaits_paper
 from quorate_web.server.page import Page
 from quorate_web.server.remarks import remarks_for
@@ -70,14 +71,18 @@ class _PublishedElection:
 
 
 async def _read_published(
-    ctx: RequestContext, name: str, results: Results, language: str
+    ctx: RequestContext,
+    name: str,
+    results: Results,
+    language: str,
+    format_end: FormatEnd | None = None,
 ) -> _PublishedElection:
     """Ask the nodes for the election that belongs to an available result."""
     details = await ctx.client.get_election_details(name) if results.result else None
     sealed = None
     if details and details.election.sealed:
         sealed = await ctx.client.get_sealed_election(name, e=details.election.sealed)
-    about_sealed = describe_sealed(sealed, language) if sealed else ()
+    about_sealed = describe_sealed(sealed, language, format_end) if sealed else ()
     publication = read_publication(name, results, details, about_sealed, sealed=sealed)
     return _PublishedElection(publication, details, sealed)
 
@@ -89,8 +94,9 @@ async def result(ctx: RequestContext) -> Response:
     results = await ctx.client.get_results(name)
     if results.outcome != GetResultsOutcome.AVAILABLE:
         return await _show_pending(ctx, name, results)
-    translate = ctx.site.renderer.localizers[ctx.language].catalogue.gettext
-    published = await _read_published(ctx, name, results, ctx.language)
+    localizer = ctx.site.renderer.localizers[ctx.language]
+    translate = localizer.catalogue.gettext
+    published = await _read_published(ctx, name, results, ctx.language, localizer.format_end)
     election = published.details.election if published.details else None
     read_token = ctx.reader.token(name) if election and election.members_only else b""
     if election and published.sealed:
@@ -117,11 +123,11 @@ async def site_certificate(ctx: RequestContext) -> Response:
     if results.outcome != GetResultsOutcome.AVAILABLE:
         return await _show_pending(ctx, name, results)
     localizer = ctx.site.renderer.localizers[ctx.language]
-    published = await _read_published(ctx, name, results, ctx.language)
+    published = await _read_published(ctx, name, results, ctx.language, localizer.format_end)
     content = certificate(
         published.publication,
         organisation if is_named else "",
-        lambda microseconds: localizer.format_timestamp(from_microseconds(microseconds)),
+        certificate_times(published.publication, localizer.format_timestamp),
         localizer.catalogue.gettext,
         describe_code_count(NO_DESK, localizer.catalogue.gettext),
     )
@@ -151,7 +157,7 @@ async def _show_pending(ctx: RequestContext, name: str, results: Results) -> Res
             until = open_election.end_time.ToDatetime(UTC)
             texts = (
                 lazy("This election is still open"),
-                lazy("Nobody knows a result before the end: %(when)s", when=until),
+                lazy("Nobody knows a result before the end: %(when)s", when=End(until)),
             )
         case GetResultsOutcome.AWAITS_PAPER:
             texts = awaits_paper(await ctx.client.get_election(name))
@@ -187,7 +193,7 @@ def _next_trustee(election: SealedElection) -> Text:
     response = election.response
     who = response.waits_for
     begins = from_microseconds(response.may_open_us)
-    until = from_microseconds(response.overdue_us)
+    until = End(from_microseconds(response.overdue_us))
     if begins > datetime.now(UTC):
         return lazy(
             "Next is %(who)s, from %(begins)s until %(until)s.", who=who, begins=begins, until=until

@@ -35,7 +35,8 @@ from quorate_client import (
 )
 from quorate_client.api.voting import Challenge
 from quorate_counting.answer_words import misplaced
-from quorate_office.i18n import LANGUAGES
+from quorate_office.i18n import LANGUAGES, date_pattern
+from quorate_office.i18n.regions import regional_locale
 from quorate_proto.signing.ed25519 import SIGNATURE_BYTES
 from quorate_proto.signing.encoding import from_base64, to_base64
 from quorate_proto.v1.election_pb2 import Election, MyElection
@@ -147,6 +148,8 @@ async def site(ctx: RequestContext) -> Response:
             ],
             "portal": settings.portal_url,
             "portal_mails": settings.portal_mails,
+            "regional_times": _regional_times(settings.region),
+            "shares_word": settings.shares_word,
             "sign_in": settings.sign_in,
             "storage_key": views_login.storage_key(ctx),
             "time_zone": settings.time_zone,
@@ -159,6 +162,16 @@ async def site(ctx: RequestContext) -> Response:
         del response.headers["Access-Control-Allow-Origin"]
         del response.headers["Cache-Control"]
     return ctx.remember_language(response)
+
+
+@lru_cache(1)
+def _regional_times(region: str) -> dict[str, dict[str, str]]:
+    """Return the locale and the date pattern of each language that CLDR has in a region."""
+    return {
+        language: {"locale": locale, "pattern": date_pattern(language, region)}
+        for language in LANGUAGES
+        if (locale := regional_locale(language, region))
+    }
 
 
 @lru_cache(len(LANGUAGES))

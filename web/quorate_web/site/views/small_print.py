@@ -60,7 +60,7 @@ async def small_print_page(ctx: RequestContext) -> Response:
     content = SmallPrintPage(
         name=name,
         title=title,
-        paragraphs=list(small_print(Wording(ctx.language), subject)),
+        paragraphs=list(small_print(Wording(ctx.language, ctx.site.settings.shares_word), subject)),
         is_unknown=is_unknown,
         elections=current[:MAX_LISTED],
     )

@@ -72,6 +72,7 @@ export const EN = {
   "summary.count": "{count} in all. Groups: {groups}.",
   "summary.weight": "{holders} with a weight of {weight}.",
   "date-pattern": "EEEE, d MMMM yyyy",
+  "midnight": "{date} (start of day)",
   "summary.late": "Voters who are added later may vote. Lost codes that may be replaced: {count}.",
   "summary.latecomers": "Voters who may be added later: {count}. A voter who has not voted can get a new code. You will see both numbers before you open.",
   "summary.officers-see": "The officers see who has voted, but not how.",

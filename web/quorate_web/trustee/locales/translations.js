@@ -74,6 +74,7 @@ export const TRANSLATIONS = {
   "summary.count": "Insgesamt {count}. Gruppen: {groups}.",
   "summary.weight": "{holders} mit Stimmgewicht {weight}.",
   "date-pattern": "EEEE, d. MMMM yyyy",
+  "midnight": "{date} (Beginn des Tages)",
   "summary.late": "Wer später aufgenommen wird, darf wählen. So viele verlorene Codes dürfen ersetzt werden: {count}.",
   "summary.latecomers": "So viele Wahlberechtigte dürfen nachträglich aufgenommen werden: {count}. Wer noch nicht gewählt hat, kann einen neuen Code erhalten. Wie oft das geschah, sehen Sie vor dem Öffnen.",
   "summary.officers-see": "Die Wahlleitung sieht, wer gewählt hat, aber nicht wie.",

@@ -32,7 +32,7 @@ export function say(key, values = {}) {
 /** @param {Values[string]} value */
 function format(value) {
   if (typeof value === "number") return value.toLocaleString(language());
-  if (value instanceof Date) return formatTime(value, language(), plain("date-pattern"));
+  if (value instanceof Date) return formatTime(value, language(), plain("date-pattern"), { start: plain("midnight") });
   return verbatim("bdi", Array.isArray(value) ? new Intl.ListFormat(language()).format(value) : value);
 }
 

@@ -1,0 +1,172 @@
+"""An organisation's region and word for shares, and times at midnight."""
+
+import re
+import tomllib
+from datetime import UTC, datetime
+from zoneinfo import ZoneInfo
+
+import pytest
+
+from quorate_cli.main import main
+from quorate_cli.output import times
+from quorate_office.i18n import LANGUAGES, Edge, format_time, read_catalogue, translations
+from quorate_office.i18n.regions import proposed_region
+from quorate_office.i18n.shares_word import VARIANTS
+from quorate_office.letters.mailing import LetterElection
+from quorate_office.letters.wording import Wording
+from quorate_office.organisation.mail_account import SettingError
+from quorate_office.organisation.settings import FILE_NAME, Organisation
+
+EVENING = datetime(2027, 1, 1, 20, tzinfo=UTC)
+MIDNIGHT = datetime(2027, 1, 8, tzinfo=ZoneInfo("Europe/Berlin"))
+PLACEHOLDER = re.compile(r"%\(\w+\)s|\{\w*\}")
+OTHER_MEANINGS = ("no two letters share a sheet", "The lists share")
+
+
+@pytest.mark.parametrize(
+    ("language", "region", "written"),
+    [
+        ("en", "", "Friday, 1 January 2027, 20:00 UTC"),
+        ("en", "US", "Friday, January 1, 2027, 8:00 PM UTC"),
+        ("en", "BR", "Friday, 1 January 2027, 20:00 UTC"),
+        ("de", "US", "Freitag, 1. Januar 2027, 20:00 UTC"),
+        ("de", "AT", "Freitag, 1. Jänner 2027, 20:00 UTC"),
+        ("fr", "FR", "vendredi 1er janvier 2027, 20:00 UTC"),
+        ("fr", "CA", "vendredi 1er janvier 2027, 20 h 00 UTC"),
+    ],
+)
+def test_time_follows_the_region_where_cldr_has_the_language_there(language, region, written):
+    assert format_time(EVENING, language, region=region) == written
+
+
+def test_brief_time_follows_the_region():
+    assert format_time(EVENING, "en", brief=True, region="US") == "January 1, 2027, 8:00 PM"
+
+
+@pytest.mark.parametrize(
+    ("browser", "zone", "region"),
+    [
+        ("en-US", "America/New_York", "US"),
+        ("en-US", "Europe/Berlin", "DE"),
+        ("zh-Hant-TW", "UTC", "TW"),
+        ("en", "Asia/Kolkata", "IN"),
+        ("es-419", "UTC", ""),
+        ("", "UTC", ""),
+    ],
+)
+def test_browser_proposes_the_country_of_its_zone_or_else_of_its_language(browser, zone, region):
+    assert proposed_region(browser, zone) == region
+
+
+@pytest.mark.parametrize(
+    ("edge", "written"),
+    [
+        (Edge.UNTIL, "the end of Thursday, 7 January 2027 (CET)"),
+        (Edge.ENDED, "Thursday, 7 January 2027, end of day (CET)"),
+        (Edge.START, "Friday, 8 January 2027, 00:00 CET (start of day)"),
+    ],
+)
+def test_midnight_names_the_day_that_is_meant(edge, written):
+    assert format_time(MIDNIGHT, "en", edge=edge) == written
+
+
+@pytest.mark.parametrize("language", LANGUAGES)
+def test_end_at_midnight_names_the_day_before_in_every_language(language):
+    written = format_time(MIDNIGHT, language, edge=Edge.UNTIL)
+    assert re.search(r"\b7\b", written)
+    assert "00:00" not in written
+
+
+def test_day_without_a_midnight_begins_at_one():
+    first_instant = datetime(2027, 9, 5, 4, tzinfo=UTC).astimezone(ZoneInfo("America/Santiago"))
+    assert first_instant.hour == 1
+    written = format_time(first_instant, "en", edge=Edge.UNTIL)
+    assert written == "the end of Saturday, 4 September 2027 (UTC-04)"
+
+
+def test_repeated_midnight_ends_no_day():
+    second = datetime(2027, 11, 7, fold=1, tzinfo=ZoneInfo("America/Havana"))
+    assert format_time(second, "en", edge=Edge.UNTIL) == "Sunday, 7 November 2027, 00:00 CST"
+
+
+def test_invitation_has_the_region_and_the_end_of_the_day():
+    organisation = Organisation(
+        site="https://vote.example.org", time_zone="Europe/Berlin", region="US"
+    )
+    ballot = LetterElection("board", "Board", ends_us=int(MIDNIGHT.timestamp()) * 10**6)
+    sentence = Wording("en").period(organisation.mailing(ballot))
+    assert sentence == "You can vote until the end of Thursday, January 7, 2027 (CET)."
+
+
+def test_commands_show_the_organisations_zone(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    Organisation(time_zone="Pacific/Chatham").save(tmp_path)
+    assert "2027-01-02 09:45 +1345" in times.format_time(EVENING)
+    assert times.time_columns([EVENING]) == [("2027-01-01T20:00Z", "2027-01-02 09:45 +1345")]
+    (tmp_path / FILE_NAME).write_text("time_zone = 3")
+    assert times.format_time(EVENING).startswith("2027-01-01T20:00:00Z")
+
+
+def test_settings_that_are_not_set_are_not_written_for_earlier_releases(tmp_path):
+    Organisation("Club").save(tmp_path)
+    for content in ((tmp_path / FILE_NAME).read_text(), Organisation().public_settings.decode()):
+        assert not {"region", "shares_word"} & tomllib.loads(content).keys()
+
+
+def test_command_stores_region_and_word_and_clears_them(tmp_path):
+    command = ["organisation", "set", "--folder", str(tmp_path)]
+    assert main([*command, "--region", "us", "--shares-word", " parts  d'immeuble"]) == 0
+    public = tomllib.loads(Organisation.load(tmp_path).public_settings.decode())
+    assert public["region"] == "US"
+    assert public["shares_word"] == "parts d\N{RIGHT SINGLE QUOTATION MARK}immeuble"
+    assert main([*command, "--region", "", "--shares-word", ""]) == 0
+    assert Organisation.load(tmp_path) == Organisation()
+
+
+@pytest.mark.parametrize("region", ["UK", "USA", "en_US", "ZZ", "../x"])
+def test_mistyped_region_is_refused(region):
+    with pytest.raises(SettingError, match="use a country's code, such as US or GB"):
+        Organisation(region=region)
+
+
+@pytest.mark.parametrize("word", ["<b>x", "x{0}", "x%s", "-1", "a\nb", 'a"b', "a\u202eb", "x" * 31])
+def test_word_that_could_be_more_than_text_is_refused(word):
+    with pytest.raises(SettingError, match="at most 30 letters"):
+        Organisation(shares_word=word)
+
+
+@pytest.mark.parametrize("language", LANGUAGES)
+def test_every_variant_has_the_word_and_the_placeholders_of_its_text(language):
+    gettext = translations(language, "tantièmes").gettext
+    for english in VARIANTS:
+        text = gettext(english)
+        assert "tantièmes" in text.lower(), english
+        unnumbered = re.sub(r"\{\d\}", "{}", re.sub(r"\{\w+, plural,.*?\}\}", "", text))
+        wanted = sorted(PLACEHOLDER.findall(english))
+        assert sorted(PLACEHOLDER.findall(unnumbered)) == wanted, text
+
+
+def test_word_replaces_both_weight_and_shares():
+    gettext = translations("fr", "tantièmes").gettext
+    assert gettext("Weight") == gettext("Share") == "Tantièmes"
+    turnout = gettext("A weight of {} of {} voted ({}).").format(600, 1000, "60 %")
+    assert turnout == "Tantièmes des votants\N{NO-BREAK SPACE}: 600 sur 1000 (60 %)."
+    assert Wording("fr", "tantièmes").plain("letter.weight") == "Tantièmes"
+    assert translations("fr").gettext("Weight") == "Poids de vote"
+
+
+def test_every_text_of_members_about_weights_has_a_variant():
+    english_texts = [message.id for message in read_catalogue("fr") if isinstance(message.id, str)]
+    about_weights = {
+        text
+        for text in english_texts
+        if re.search(r"\b(weights?|shares?)\b", PLACEHOLDER.sub("", text), re.IGNORECASE)
+        and "{shares}" not in text
+        and not any(phrase in text for phrase in OTHER_MEANINGS)
+    }
+    assert about_weights - VARIANTS.keys() == set(), "add them to i18n/shares_texts.py"
+
+
+def test_every_variant_replaces_a_text_that_exists():
+    english_texts = {message.id for message in read_catalogue("de")}
+    assert VARIANTS.keys() - english_texts == set(), "correct them in i18n/shares_texts.py"
