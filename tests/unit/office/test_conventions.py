@@ -93,7 +93,8 @@ def test_invitation_has_the_region_and_the_end_of_the_day():
     organisation = Organisation(
         site="https://vote.example.org", time_zone="Europe/Berlin", region="US"
     )
-    ballot = LetterElection("board", "Board", ends_us=int(MIDNIGHT.timestamp()) * 10**6)
+    ends_us = int(MIDNIGHT.timestamp()) * 10**6
+    ballot = LetterElection("board", "Board", (), opens_us=0, ends_us=ends_us, weighted=False)
     sentence = Wording("en").period(organisation.mailing(ballot))
     assert sentence == "You can vote until the end of Thursday, January 7, 2027 (CET)."
 

@@ -31,6 +31,7 @@ const site = await siteWithTexts;
 setLanguage(site.language);
 await loadCatalogues(currentLanguage(), site.texts);
 addServers(site.entrances);
+await setConventions(site);
 holdConnection();
 setHelp(site);
 watchFailures(() => document.getElementById("servers")?.removeAttribute("hidden"));
