@@ -73,7 +73,8 @@ def setup_warnings(
 def _entry_warnings(client: Client, voters: int, members: int) -> Iterator[Message]:
     """Warn if the cluster cannot store an entry for each voter, beside those of other elections."""
     election_by_electorate: dict[bytes, str] = {}  # elections may share one
-    for election in client.list_elections(page_size=_PAGE_SIZE):
+    # Past decisions are left out: a thousand of a board take about a hundredth of the room.
+    for election in client.list_elections(page_size=_PAGE_SIZE, past_decisions=False):
         if election.electorate and not election.HasField("delete_time"):
             election_by_electorate[election.electorate] = election.name
     names = election_by_electorate.values()

@@ -17,7 +17,7 @@ from quorate_client.validation import from_microseconds
 from quorate_common.data_format import DataFormat
 from quorate_counting.display import isolated
 from quorate_counting.publishing.certificate import NamedVotes
-from quorate_counting.publishing.corrections import describe_corrections
+from quorate_counting.publishing.corrections import describe_corrections, describe_remarks
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.question_wording import wording
 from quorate_counting.publishing.rule_wording import describe_majority_share
@@ -52,7 +52,6 @@ class Selection(NamedTuple):
     year: int = 0
     search: str = ""
     voters: Sequence[str] = ()
-    name: str = ""
 
 
 class Item(NamedTuple):
@@ -106,7 +105,6 @@ def list_page(client: Client, selection: Selection, skip: int, size: int) -> Lis
         skip=skip,
         page_size=size,
         utc_offset_s=new_year_offset_s(selection.zone),
-        name=selection.name,
         year=selection.year,
         search=selection.search,
         voters=selection.voters,
@@ -132,10 +130,11 @@ def new_year_offset_s(zone: str) -> int:
     return 0 if offset is None else int(offset.total_seconds())
 
 
-def read_record(
+def read_record(  # noqa: PLR0913 - a decision, and how to write it
     client: Client,
     decision: Decision,
     language: str,
+    zone: tzinfo,
     *,
     whole: bool = True,
     quote: Translate = isolated,
@@ -158,6 +157,12 @@ def read_record(
         roll_call = find_roll_call(client, publication, whole=whole)
         named_votes = describe_roll_call(roll_call, publication, gettext, quote)
         remarks = describe_corrections(publication, gettext, name=quote)
+        remarks += describe_remarks(
+            publication,
+            gettext,
+            lambda time_us: _format_time(from_microseconds(time_us), zone),
+            quote,
+        )
 
     items = [
         Item(
@@ -234,7 +239,7 @@ def as_csv(client: Client, selection: Selection, language: str, zone: tzinfo) ->
     _, *columns = labels(language).values()
     writer.writerow(columns)
     for decision in list_all(client, selection):
-        record = read_record(client, decision, language, quote=one_line)
+        record = read_record(client, decision, language, zone, quote=one_line)
         for cells in _rows(record, zone):
             # A spreadsheet that expects semicolons would begin a cell at each line of a text.
             writer.writerow(escape_formulas([one_line(cell) for cell in cells]))

@@ -21,6 +21,7 @@ class RegisterApi(ClientBase):
         year: int = 0,
         search: str = "",
         voters: Sequence[str] = (),
+        deleted: bool = False,
     ) -> ListDecisionsResponse:
         """Return up to 200 decisions with their numbers, the latest first (any officer).
 
@@ -29,6 +30,7 @@ class RegisterApi(ClientBase):
 
         `name`, `year` and `search` narrow the list. A search finds a number such as "2027/3", words
         of the wording or description, and the decisions of up to 5 `voters`, given by login id.
+        `deleted` lists only those whose ballots are deleted.
         """
         request = ListDecisionsRequest(
             skip=skip,
@@ -38,6 +40,7 @@ class RegisterApi(ClientBase):
             year=year,
             search=validation.text(search, "search"),
             voters=validation.texts(voters, "voters"),
+            deleted=validation.flag(deleted, "deleted"),
         )
         return await self._query(
             lambda channel: ElectionServiceStub(channel).ListDecisions, request, as_officer=True

@@ -52,13 +52,20 @@ def list_decisions(state: Elections, request: pb.ListDecisionsRequest) -> pb.Lis
         decisions = [decision for decision in decisions if decision.name == name]
     if year := request.year:
         decisions = [decision for decision in decisions if decision.year == year]
+    if request.deleted:
+        decisions = [decision for decision in decisions if state.elections[decision.name].deletion]
     if request.search.strip():
         decisions = _search(state, decisions, request.search, list(request.voters))
 
     end = max(len(decisions) - request.skip, 0)
     start = max(end - (request.page_size or MAX_PAGE_SIZE), 0)
     page = [
-        pb.Decision(name=decision.name, year=decision.year, number=decision.number)
+        pb.Decision(
+            name=decision.name,
+            year=decision.year,
+            number=decision.number,
+            electorate=state.elections[decision.name].electorate_id,
+        )
         for decision in reversed(decisions[start:end])
     ]
     return pb.ListDecisionsResponse(

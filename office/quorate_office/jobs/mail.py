@@ -275,7 +275,9 @@ class BackgroundSender:
 
     def _read_bounces(self) -> None:
         mailer = self._mailer([])
-        if any(batch.created > time.time() - BOUNCE_WINDOW_S for batch in mailer.batches()):
+        with MailQueue.open(self._folder, create=False) as queue:
+            last_batch_time = queue.last_batch_time()
+        if last_batch_time > time.time() - BOUNCE_WINDOW_S:
             sharing.retrying(mailer.read_bounces)
 
     def _begin(self, run: Run) -> Run:

@@ -17,10 +17,11 @@ from quorate_office.mail import Batch, Kind, Mailer, Plan, Progress, Request, St
 from quorate_office.mail.audience import digest_ballot_changes
 from quorate_office.mail.deliveries import is_sender_suspect
 from quorate_office.mail.printed import count_due_letters, count_letters
-from quorate_office.mail.queue import by_category
+from quorate_office.mail.queue import MailQueue, by_category
 from quorate_office.organisation.settings import Organisation
 from quorate_proto.v1.election_pb2 import Election
 
+MAX_SAVED_SHOWN = 10
 _CURRENT = frozenset({ElectionState.OPEN, ElectionState.ANNOUNCED})
 _RECURRING_KINDS = frozenset({Kind.EXTENSION, Kind.RESTORE, Kind.CORRECTION, Kind.RESULTS})
 """Each new end, restore, correction or result of a meeting gets a new batch of these kinds."""
@@ -97,17 +98,14 @@ def read_mail_state(
 
 
 def read_saved_mail(folder: Path, organisation: Organisation) -> list[MailState]:
-    """Return the mail of every election that has some, the most recently mailed first.
+    """Return the mail of the most recently mailed elections, and of all whose mail waits.
 
     It works while the cluster has no majority. Letters are not counted, and nothing is `running`.
     """
     mailer = Mailer(folder, organisation)
-    all_batches = mailer.batches()
-    states: list[MailState] = []
-    for election in dict.fromkeys(batch.election for batch in reversed(all_batches)):
-        batches = [batch for batch in all_batches if batch.election == election]
-        states.append(MailState(election, batches, mailer.reminders(election)))
-    return states
+    with MailQueue.open(folder, create=False) as queue:
+        elections = queue.mailed_elections(MAX_SAVED_SHOWN)
+    return [MailState(name, mailer.batches(name), mailer.reminders(name)) for name in elections]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -143,8 +143,8 @@ class Carrier:
         account = self.organisation.mail
         new_bounces = 0
         with MailQueue.open(self._folder, create=False) as queue:
-            batches = queue.batches()
-            if not account.bounces or not batches:
+            batches = queue.batches() if account.bounces else []
+            if not batches:
                 return 0
             with self._recording_mailbox_failure(queue):
                 login = self._mailbox_login()

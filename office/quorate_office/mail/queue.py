@@ -126,6 +126,27 @@ class MailQueue:
             for batch, name, kind, identity, created in rows
         ]
 
+    def batch_ids(self, election: str | None = None) -> list[int]:
+        """Return the ids of `batches`, without counting their deliveries."""
+        query = "SELECT id FROM mail_batches WHERE ?1 IS NULL OR election = ?1 ORDER BY id"
+        return [batch for (batch,) in self.store.query(query, (election,))]
+
+    def last_batch_time(self) -> float:
+        """Return the Unix time at which the latest batch was begun, or 0."""
+        [(created,)] = self.store.query("SELECT coalesce(max(created), 0) FROM mail_batches")
+        return float(created)
+
+    def mailed_elections(self, latest: int) -> list[str]:
+        """Return so many of the latest elections that have mail, and all with mail that waits."""
+        query = "SELECT election FROM mail_batches GROUP BY election ORDER BY max(id) DESC LIMIT ?"
+        rows = self.store.query(query, (latest,))
+        waiting = self.store.query(
+            "SELECT election FROM mail_counts JOIN mail_batches ON id = batch "
+            "WHERE state IN (?, ?, ?) AND mails ORDER BY id DESC",
+            (State.WAITING, State.DEFERRED, State.SENDING),
+        )
+        return list(dict.fromkeys(name for (name,) in [*rows, *waiting]))
+
     def counts(self, batch: int) -> Counter[State]:
         """Return the number of a batch's deliveries in each state."""
         query = "SELECT state, mails FROM mail_counts WHERE batch = ? AND mails"
@@ -157,14 +178,22 @@ class MailQueue:
     ) -> list[Delivery]:
         """Return the batches' deliveries to `only`, or to those with a failed or deferred one."""
         voters = self._troubled_voters(batches) if only is None else only
-        return [delivery for batch in batches for delivery in self.deliveries(batch, voters)]
+        if not voters:
+            return []
+        # The `+` keeps SQLite from using the batch's index, so it looks up only these voters.
+        query = f"{_SELECT} WHERE voter {_IN_LIST} AND +batch {_IN_LIST} ORDER BY batch, rowid"
+        values = (json.dumps(list(voters)), json.dumps(list(batches)))
+        return parse_deliveries(self.store.query(query, values))
 
     def _troubled_voters(self, batches: Sequence[int]) -> set[str]:
+        states = json.dumps([*FAILED, State.DEFERRED])
+        counted = f"SELECT batch, state FROM mail_counts WHERE state {_IN_LIST} AND mails"
         query = "SELECT voter FROM mail_deliveries WHERE (batch, category, state) = (?, ?, ?)"
+        wanted = set(batches)
         voters: set[str] = set()
-        for batch in batches:
-            for state in self.counts(batch).keys() & {*FAILED, State.DEFERRED}:
-                rows = self.store.query(query, (batch, CATEGORY_OF[state], state))
+        for batch, state in self.store.query(counted, (states,)):
+            if batch in wanted:
+                rows = self.store.query(query, (batch, CATEGORY_OF[State(state)], state))
                 voters.update(voter for (voter,) in rows)
         return voters
 

@@ -51,8 +51,7 @@ class Tracking:
     def missed(self, election: str | None) -> set[tuple[str, str]]:
         """Return the login ids and addresses that an election's mail, or any, does not reach."""
         with MailQueue.open(self._folder, create=False) as queue:
-            batch_ids = [batch.id for batch in queue.batches(election)]
-            deliveries = queue.troubled_deliveries(batch_ids)
+            deliveries = queue.troubled_deliveries(queue.batch_ids(election))
         return failed_addresses(deliveries).keys() | stalled_addresses(deliveries)
 
     def unreachable(self, election: str | None, letters: Iterable[Letter]) -> list[Letter]:

@@ -32,6 +32,7 @@ from quorate_common.data_format import (
 )
 from quorate_counting.definition import LASTING_CODES
 from quorate_counting.questions import needs_format_8, needs_format_9
+from quorate_office.elections.drafting import election_or_empty
 from quorate_office.mail.mailings import take_up_invitation
 from quorate_office.meetings.codes import creating, follow_members
 from quorate_office.meetings.refusals import MeetingRefused, require
@@ -62,7 +63,8 @@ def create_meeting(
 
     Returns its name, and the nodes' warnings.
     """
-    taken = {election.name for election in client.list_elections(page_size=_PAGE_SIZE)}
+    elections = client.list_elections(page_size=_PAGE_SIZE, past_decisions=False)
+    taken = {election.name for election in elections}
     taken |= {draft.name for draft in client.list_drafts(page_size=_PAGE_SIZE)}
     for summary in client.list_meetings():
         taken.add(summary.name)
@@ -71,7 +73,10 @@ def create_meeting(
         if client.get_meeting(summary.name).terms.meeting_id == terms.meeting_id:
             return summary.name, ()  # this call is a repeat
 
-    name = next(name for name in names if name not in taken)
+    candidates = (name for name in names if name not in taken)
+    name = next(candidates)
+    while election_or_empty(client, name).name:  # a past decision has it
+        name = next(candidates)
     terms = with_unit_of(codes, terms)
     check_rules(terms, ())
     with creating(client, codes, terms):

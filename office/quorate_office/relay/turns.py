@@ -71,6 +71,9 @@ class DeclaredLoss(NamedTuple):
 
 def read_losses(client: Client, definition: Definition) -> list[DeclaredLoss]:
     """Return an election's declared losses, oldest first. It needs a registrar's client."""
+    # Most clusters never have one, and a desk's client has read the log already.
+    if not any(action.what == "lost" for action in client.read_audit_log().actions):
+        return []
     all_rows = (audit_log.read(action.row) for action in client.list_actions(page_size=1000))
     rows = [row for row in all_rows if row.is_about(definition.e)]
     # A row "here" is the objection of a key's owner, and names the row that it refutes.

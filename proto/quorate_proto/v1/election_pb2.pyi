@@ -1149,6 +1149,7 @@ class ListDecisionsRequest(_message.Message):
     YEAR_FIELD_NUMBER: _builtins.int
     SEARCH_FIELD_NUMBER: _builtins.int
     VOTERS_FIELD_NUMBER: _builtins.int
+    DELETED_FIELD_NUMBER: _builtins.int
     page_size: _builtins.int
     """1 to 200; 0 means 200"""
     skip: _builtins.int
@@ -1163,6 +1164,8 @@ class ListDecisionsRequest(_message.Message):
     """Only those that have all these words in their title, description or questions, whatever the capitals and
     accents. "2027/3" also finds the decision with that number.
     """
+    deleted: _builtins.bool
+    """only those whose ballots are deleted"""
     @_builtins.property
     def voters(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
         """up to 5 login ids. A search also finds the decisions that have them as voters"""
@@ -1177,10 +1180,11 @@ class ListDecisionsRequest(_message.Message):
         year: _builtins.int = ...,
         search: _builtins.str = ...,
         voters: _abc.Iterable[_builtins.str] | None = ...,
+        deleted: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["name", b"name", "page_size", b"page_size", "search", b"search", "skip", b"skip", "utc_offset_s", b"utc_offset_s", "voters", b"voters", "year", b"year"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["deleted", b"deleted", "name", b"name", "page_size", b"page_size", "search", b"search", "skip", b"skip", "utc_offset_s", b"utc_offset_s", "voters", b"voters", "year", b"year"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -1225,22 +1229,26 @@ class Decision(_message.Message):
     NAME_FIELD_NUMBER: _builtins.int
     YEAR_FIELD_NUMBER: _builtins.int
     NUMBER_FIELD_NUMBER: _builtins.int
+    ELECTORATE_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     """of its election"""
     year: _builtins.int
     """of its announcement"""
     number: _builtins.int
     """within that year, from 1. Annulled and deleted decisions keep theirs"""
+    electorate: _builtins.bytes
+    """its id"""
     def __init__(
         self,
         *,
         name: _builtins.str = ...,
         year: _builtins.int = ...,
         number: _builtins.int = ...,
+        electorate: _builtins.bytes = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["name", b"name", "number", b"number", "year", b"year"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["electorate", b"electorate", "name", b"name", "number", b"number", "year", b"year"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -47,7 +47,7 @@ from quorate_web.desk.elections.election_form import (
 )
 from quorate_web.desk.elections.home import list_elections
 from quorate_web.desk.elections.question_form import Fields, details_in
-from quorate_web.desk.elections.status import read_status
+from quorate_web.desk.elections.status import find_election, read_status
 from quorate_web.desk.fields import LABELS, FieldError, FormError
 from quorate_web.desk.mail.mail_state import uses_lasting_codes
 from quorate_web.desk.paging import PAGE_SIZE
@@ -263,8 +263,12 @@ async def _with_short_name(ctx: DeskContext) -> FormFields:
     title = ctx.form.text("title")
     if not title:
         raise FormError(FieldError("title", lazy("Fill in this field.")))
-    taken = {election.name async for election in ctx.client.list_elections(page_size=PAGE_SIZE)}
-    free_name = next(name for name in names_for(title) if name not in taken)
+    elections = ctx.client.list_elections(page_size=PAGE_SIZE, past_decisions=False)
+    taken = {election.name async for election in elections}
+    candidates = (name for name in names_for(title) if name not in taken)
+    free_name = next(candidates)
+    while await find_election(ctx, free_name) is not None:  # a past decision has it
+        free_name = next(candidates)
     return {**ctx.filled, "name": [free_name]}
 
 

@@ -65,7 +65,9 @@ async def show(ctx: DeskContext) -> Response:
         return RegisterPage(
             page=page,
             records=[
-                register.read_record(client, decision, ctx.language, whole=False)
+                register.read_record(
+                    client, decision, ctx.language, ZoneInfo(ctx.zone), whole=False
+                )
                 for decision in page.rows
             ],
             labels=register.labels(ctx.language),
@@ -85,7 +87,8 @@ async def printout(ctx: DeskContext) -> Response:
     def read(client: Client) -> PrintedRegisterPage:
         selection = _selection(ctx, client)
         decisions = register.list_all(client, selection)
-        records = [register.read_record(client, decision, language) for decision in decisions]
+        zone = ZoneInfo(ctx.zone)
+        records = [register.read_record(client, decision, language, zone) for decision in decisions]
         times = [record.opened for record in records]
         times += [record.closed for record in records if record.closed is not None]
         return PrintedRegisterPage(
