@@ -58,6 +58,7 @@ PAGES: Mapping[str, str] = {
     "Register, a common word": "/decisions?q=boat",
     "Register, a rare word": "/decisions?q=regatta",
     "Register, a director's name": "/decisions?q=Member+03",
+    "Form of a decision": "/decision/new",
     "An open decision": "/election?name=open",
     "A past decision": "/election?name=decision-1",
     "Its certificate": "/certificate?name=decision-1",
