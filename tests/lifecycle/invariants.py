@@ -200,7 +200,7 @@ class Invariants:
     def check_result(self, election):
         """Check that a result is the model's count, and stays as it was first published."""
         world = self._world
-        if self._is_new(election.id, election.is_deleted, election.is_reviewed):
+        if self._is_new(election.id, election.is_deleted, election.is_reviewed, *election.remarks):
             check_every_form(world, election)
         state = election.is_deleted, election.is_reviewed, election.stage
         served = str(world.installation.client.get_results(election.name))

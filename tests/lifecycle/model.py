@@ -140,6 +140,7 @@ class Election:
     rekeyed: int = 0
     disputed: set = field(default_factory=set)
     notices: list = field(default_factory=list)
+    remarks: list = field(default_factory=list, kw_only=True)
     withdrawn: list = field(default_factory=list, kw_only=True)
     paper_days: int = 0
     marks: dict = field(default_factory=dict)

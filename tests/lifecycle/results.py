@@ -100,6 +100,8 @@ def _check_json(election, text, form):
     assert stated == expected, (
         f"{form} has the papers and void votes {stated} in {election}, not {expected}"
     )
+    remarks = [remark["text"] for remark in document.get("corrections", {}).get("remarks", ())]
+    assert remarks == election.remarks, f"{form} has the remarks {remarks} on {election}"
     if election.has_electorate and not election.meeting:
         check_corrections(election, document.get("corrections", {}), form)
 
@@ -149,6 +151,9 @@ def _check_page(election, page, form):
     text = words_of(page)
     check_text(election, text, form)
     _check_papers_and_hands(election, text, form)
+    if form != "the projector":
+        for remark in election.remarks:
+            assert remark in html.unescape(page), f"{form} lacks a remark: {text}"
     for voted in re.findall(r"(\d+) of \d+ voters voted", text):
         assert int(voted) == len(election.ballots), f"{form} has {voted} ballots in {election}"
 

@@ -11,6 +11,7 @@ from lifecycle import (
     test_absence,
     test_bylaws,
     test_disclosures,
+    test_remarks,
     test_restores,
     test_sign_in,
     test_wrong_clock,
@@ -95,7 +96,7 @@ def test_the_gate_takes_every_kind_of_step_and_mishap():
     written_steps = [*test_sign_in.STEPS, *test_absence.STEPS, *test_disclosures.BEGINNING]
     for steps, _ in (test_restores.STORIES | test_bylaws.STORIES).values():
         written_steps += steps
-    for steps in test_wrong_clock.STORIES.values():
+    for steps in (test_wrong_clock.STORIES | test_remarks.STORIES).values():
         written_steps += steps
     assert scripted <= {step.name for step in written_steps}
 

@@ -318,6 +318,9 @@ class CommandLine:
     def post_notice(self, election, text):
         self._run("election", "notice", election.name, text, "--yes")
 
+    def add_remark(self, election, text):
+        self._run("election", "remark", election.name, text, "--yes")
+
     # Paper
 
     def mark(self, election, member):

@@ -379,6 +379,9 @@ class Desk(CommandLine):
     def post_notice(self, election, text):
         self._manage(election, "notice", notice=text)
 
+    def add_remark(self, election, text):
+        self._manage(election, "remark", remark=text)
+
     # Paper
 
     def mark(self, election, member):

@@ -1,4 +1,4 @@
-"""Corrections during a vote, in stories whose elections and meetings have their own electorates."""
+"""Corrections during a vote that has its own electorate, and remarks after a result."""
 
 from collections import Counter
 
@@ -62,6 +62,18 @@ def post_notice(world, choose):
         wait_until(lambda: notice in voter.notices(election), "the voting site has the notice")
         assert not any(cast() for cast in ballots), "a ballot is cast without the notice"
     _tell_voters(world, election, notice)
+
+
+def add_remarks(world, choose):
+    """Try a remark on every election. Only a result that is published and final takes it."""
+    for election in world.club.elections:
+        remark = f"A <b>winner</b> has declined & resigned ({choose.key})."
+        world.log(f"a remark on {election}, which is {election.stage}")
+        allowed = election.stage == ("final" if election.is_sealed else "published")
+        # The desk does not offer the form at other times.
+        officer = world.officer if allowed else CommandLine(world)
+        if world.attempt(officer.add_remark, election, remark, allowed=allowed):
+            election.remarks.append(remark)
 
 
 def _first_who_can_vote(world, election):

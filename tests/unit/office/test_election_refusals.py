@@ -161,6 +161,17 @@ def test_notice_needs_a_text_and_an_election_that_takes_one(fields, text, code):
     assert refusal_code(corrections.post_notice, client_with(**fields), "agm", text) == code
 
 
+@pytest.mark.parametrize("text", [" ", "é" * 251])
+def test_remark_needs_a_text_within_the_limit(text):
+    assert refusal_code(corrections.add_remark, client_with(), "agm", text) == "remark-invalid"
+
+
+def test_remark_that_is_the_latest_one_is_not_sent_again():
+    client = client_with(corrections={"remarks": [{"text": "Ann has declined."}]})
+    assert corrections.add_remark(client, "agm", "Ann has\ndeclined.")
+    client.add_remark.assert_not_called()
+
+
 @pytest.fixture
 def electorate(monkeypatch):
     """Stand in for the electorate of "agm", and for an empty member list."""

@@ -30,7 +30,8 @@ _SCREENS = {
     "guides/meetings": "/meetings /meeting /projector",
     "guides/member-list": "/roll /voter",
     "guides/mishaps": "/election/voters /election/member /election/admit /election/resend "
-    "/election/replace /election/dispute /election/notice /election/withdraw /election/annul",
+    "/election/replace /election/dispute /election/notice /election/withdraw /election/annul "
+    "/election/remark",
     "guides/next-year": "/log",
     "guides/paper": "/paper",
     "guides/secret-ballots": "/secret /caveats",

@@ -25,7 +25,7 @@ from quorate_cli.output.codes import print_other_codes, warn_of_kept_ballots
 from quorate_cli.output.console import command_line, with_names
 from quorate_cli.output.outcomes import Rejected, rejected
 from quorate_cli.output.roll import part_note
-from quorate_client import NotFound
+from quorate_client import ActionOutcome, NotFound
 from quorate_counting.definition import LASTING_CODES
 from quorate_office.elections import corrections
 from quorate_office.roll import members
@@ -220,9 +220,10 @@ def notice(
     with settings.client() as client:
         confirm(f"Put this notice on the ballot of {election}? It cannot be removed.", yes=yes)
         with interrupt_hint(settings.election_command("show", election)):
-            outcome = require_done(
-                corrections.post_notice(client, election, text, act_id=repeated_id)
-            )
+            result = corrections.post_notice(client, election, text, act_id=repeated_id)
+    if result.outcome == ActionOutcome.ELECTION_CLOSED and not result.refused_because:
+        raise rejected("ELECTION_CLOSED", "to add to its result, see `quorate election remark`")
+    outcome = require_done(result)
     document = {"election": election, "outcome": outcome}
     console.print_result(document, f"posted: the notice on {election}", as_json=settings.json)
     offer_correction_mail(settings, election)

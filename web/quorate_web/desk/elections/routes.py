@@ -69,6 +69,7 @@ ROUTES = [
     Route("/election/replace", corrections.replace, methods=_POST),
     Route("/election/dispute", corrections.dispute, methods=_POST),
     Route("/election/notice", corrections.notice, methods=_POST),
+    Route("/election/remark", corrections.remark, methods=_POST),
     Route("/election/disclose", corrections.disclose, methods=_POST),
     Route("/election/close", elections.close, methods=_POST),
     Route("/election/annul", elections.annul, methods=_POST),
