@@ -5,10 +5,12 @@ Rule 1. A run-off is for the same groups, and has exactly the questions that the
 Rule 2. It is announced after the round before has ended, and within `MAX_GAP_US`.
 Rule 3. If every candidate goes on, the ballot is also that of a poll that is simply held again.
         Such a run-off must have the suggested name, or a longer title that contains the first one.
+Rule 4. With that name or title, officers may have edited the ballot. Each question must still
+        contain the text of an open one, and have one of the candidates who go on in it.
 """
 
 import json
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from hashlib import sha256
 from typing import NamedTuple
 
@@ -22,13 +24,18 @@ _SUGGESTED_ENDINGS = ("-runoff", " run-off")
 
 
 class RoundFacts(NamedTuple):
-    """What the rules compare of an election. `ballot` is from `ballot_digest`."""
+    """What the rules compare of an election. `ballot` is from `ballot_digest`.
+
+    An election that was removed has no `questions` any more.
+    """
 
     name: str
     title: str
     ballot: bytes
     announced_us: int
     ends_us: int
+    groups: Sequence[str]
+    questions: Sequence[Question] = ()
 
 
 def ballot_digest(groups: Iterable[str], questions: Iterable[Question]) -> bytes:
@@ -46,14 +53,31 @@ def open_questions(counted: Iterable[tuple[Question, Result]]) -> list[Question]
     ]
 
 
-def is_runoff(candidate: RoundFacts, before: RoundFacts, expected_ballot: bytes) -> bool:
-    """Return whether an election is the run-off of `before`, whose result expects that ballot."""
-    if candidate.ballot != expected_ballot:
+def is_runoff(candidate: RoundFacts, before: RoundFacts, expected: Sequence[Question]) -> bool:
+    """Return whether an election is the run-off of `before`, which left `expected` open."""
+    if not expected or not 0 <= candidate.announced_us - before.ends_us <= MAX_GAP_US:
         return False
-    if not 0 <= candidate.announced_us - before.ends_us <= MAX_GAP_US:
+    is_named = is_named_after((candidate.name, candidate.title), (before.name, before.title))
+    if candidate.ballot == ballot_digest(before.groups, expected):
+        return is_named or candidate.ballot != before.ballot  # rule 3
+    if not is_named or sorted(candidate.groups) != sorted(before.groups):
         return False
-    if expected_ballot != before.ballot:
-        return True
-    suggested_names = tuple(before.name + ending for ending in _SUGGESTED_ENDINGS)
-    has_longer_title = before.title in candidate.title and before.title != candidate.title
-    return candidate.name.startswith(suggested_names) or has_longer_title
+    edited = [_is_edited_from(question, expected) for question in candidate.questions]
+    return bool(edited) and all(edited)  # rule 4
+
+
+def is_named_after(later: tuple[str, str], earlier: tuple[str, str]) -> bool:
+    """Return whether a name and a title are like those suggested for the other's run-off."""
+    name, title = later
+    earlier_name, earlier_title = earlier
+    suggested_names = tuple(earlier_name + ending for ending in _SUGGESTED_ENDINGS)
+    has_longer_title = earlier_title in title and earlier_title != title
+    return name.startswith(suggested_names) or has_longer_title
+
+
+def _is_edited_from(question: Question, expected: Iterable[Question]) -> bool:
+    for original in expected:
+        finalists = {original.choices[choice] for choice in original.candidates}
+        if original.text in question.text and not finalists.isdisjoint(question.choices):
+            return True
+    return False

@@ -148,9 +148,9 @@ _add_sending_command(
 _add_sending_command(
     "cancellation",
     Kind.CANCELLATION,
-    """Tell the invited members that a meeting does not take place.
+    """Tell the invited members that an election is annulled, or a meeting does not take place.
 
-    For the registrar, after `quorate meeting delete`.
+    For the registrar, after `quorate election annul` or `quorate meeting delete`.
 
     Example: quorate mail cancellation agm
     """,

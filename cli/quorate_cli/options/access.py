@@ -15,7 +15,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from quorate_client import Client, LocalError, VoterKey
 from quorate_client.files.io import read_file_or_pipe
-from quorate_proto.signing.codes import read_code
+from quorate_proto.signing.codes import derive_lookup, read_code
 from quorate_proto.signing.electorate import READ_TOKEN_BYTES
 from quorate_proto.signing.encoding import from_base64
 from quorate_record.voters.ballot_file import MAX_BYTES
@@ -31,6 +31,8 @@ class Access:
 
     readers: list[VoterKey | Ed25519PrivateKey] = field(default_factory=list)
     read_token: bytes = field(default=b"", repr=False)
+    code_lookup: bytes = field(default=b"", repr=False)
+    """The lookup key of the code that was given, even if no voter has that code."""
     is_loaded: bool = False
     """Whether the file or variable has been read. A pipe can be read only once."""
 
@@ -61,6 +63,7 @@ class Access:
                 f"{source}: must hold your code, the whole link from your mail or from an "
                 "officer, or your ballot file"
             ) from None
+        self.code_lookup = derive_lookup(code)
         self.readers.append(client.voter_by_code(fields.get("name", ""), code))
 
 

@@ -20,7 +20,7 @@ from quorate_cli.output import console
 from quorate_client import LocalError, Unauthenticated, VoterKey, load_private_key
 from quorate_client.files.io import read_file_or_pipe
 from quorate_common.files.reading import MIB, format_size
-from quorate_proto.signing.codes import read_code
+from quorate_proto.signing.codes import derive_lookup, read_code
 from quorate_proto.signing.confusables import lookalikes, spellings
 
 _MAX_INPUT = 1 << 20  # characters of a typed line, a file or standard input
@@ -200,10 +200,14 @@ def _load_voter(
 
 def _voter_by_code(settings: Settings, voter: str | None, code: str) -> VoterKey:
     """Derive a voter's keys from their code. Ask for their name if the code is not enough."""
+    with suppress(ValueError):  # `voter_by_code` reports a mistyped code
+        settings.access.code_lookup = derive_lookup(read_code(code))
     with settings.query_client() as client:
         try:
             return client.voter_by_code(voter or "", code)
         except Unauthenticated as error:
+            if client.get_removal(code_lookup=settings.access.code_lookup):
+                raise  # no name would help, and `suggesting` gives the reason
             if not in_terminal():
                 raise Unauthenticated(f"{error}; give it with --as") from error
             console.print_note(str(error))

@@ -1,6 +1,6 @@
-"""Suggestions for a mistyped name of an election or a meeting.
+"""Explains why an election or a meeting is not found: it was removed, or its name is mistyped.
 
-They come from the lists that the cluster gives this caller, so they reveal nothing that is hidden.
+Both come from what the cluster shows this caller, so they reveal nothing that is hidden.
 """
 
 import re
@@ -10,7 +10,15 @@ from difflib import get_close_matches
 
 from quorate_cli.options.access import Access
 from quorate_cli.output.outcomes import Rejected
-from quorate_client import Client, NotFound, Profile, QuorateError, VoterKey
+from quorate_client import (
+    Client,
+    NotFound,
+    Profile,
+    QuorateError,
+    Unauthenticated,
+    VoterKey,
+)
+from quorate_proto.v1.election_pb2 import Removal
 
 _KIND_BY_OUTCOME = {"ELECTION_NOT_FOUND": "election", "MEETING_NOT_FOUND": "meeting"}
 _PLAIN_NOT_FOUND = re.compile("there is no (such )?(election|meeting)")
@@ -21,16 +29,49 @@ _MEMBERS_ONLY_HINT = "If it is for members only, add --read-with FILE, with your
 
 @contextmanager
 def suggesting(typed: object, profile: Callable[[], Profile], access: Access) -> Generator[None]:
-    """If the election or meeting `typed` is not found, name similar ones in the error."""
+    """If the election or meeting `typed` is not found, say why or name similar ones."""
     try:
         yield
+    except Unauthenticated as error:
+        if access.code_lookup:  # the code may be that of something removed
+            with suppress(QuorateError):
+                _explain_removal(error, "", profile(), access)
+        raise
     except (NotFound, Rejected) as error:
         kind = _missing_kind(error)
         if kind is not None and isinstance(typed, str):
             with suppress(QuorateError):  # the first error is then raised unchanged
-                names = _visible_names(profile(), access, kind)
-                _add_suggestions(error, kind, typed, names)
+                if not _explain_removal(error, typed, profile(), access):
+                    names = _visible_names(profile(), access, kind)
+                    _add_suggestions(error, kind, typed, names)
         raise
+
+
+def _explain_removal(error: QuorateError, name: str, profile: Profile, access: Access) -> bool:
+    """If officers have removed it, put that into the error's message, and return true."""
+    removal = _find_removal(name, profile, access)
+    if removal is None:
+        return False
+    if removal.is_meeting:
+        message = f"there is no meeting {removal.name!r} any more: it is cancelled"
+    else:
+        message = (
+            f"there is no election {removal.name!r} any more: it was annulled before anybody "
+            f"voted: {removal.annulled_because}"
+        )
+    error.args = (f"rejected ({message})" if isinstance(error, Rejected) else message,)
+    return True
+
+
+def _find_removal(name: str, profile: Profile, access: Access) -> Removal | None:
+    with Client(profile, timeout_s=_TIMEOUT_S) as client:
+        client.use_read_token(access.read_token)
+        removal = client.get_removal(name, code_lookup=access.code_lookup)
+        voter = next((reader for reader in access.readers if isinstance(reader, VoterKey)), None)
+        if removal is None and name and voter is not None:
+            with suppress(Unauthenticated):
+                return client.get_removal(name, by=voter)
+    return removal
 
 
 def _missing_kind(error: NotFound | Rejected) -> str | None:

@@ -9,6 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from rich.cells import cell_len, chop_cells
 
 from quorate_cli.output import console
+from quorate_cli.output.console import command_line
 from quorate_cli.output.outcomes import require_outcome
 from quorate_cli.output.widths import truncate
 from quorate_client import GetResultsOutcome, Results
@@ -20,6 +21,7 @@ from quorate_counting.publishing.corrections import (
     describe_dispute,
     describe_remarks,
 )
+from quorate_counting.publishing.other_rounds import describe_rounds
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.question_wording import wording
 from quorate_counting.publishing.sentences import CountWording, Translate, counts_label, round_step
@@ -238,11 +240,20 @@ def result_lines(publication: Publication) -> Iterator[str]:
             yield dispute
         escaped_wording = _wording(publication, question, result, visible)
         yield from CountTable(question, result, question.choices, words=escaped_wording).lines()
+    yield from _other_round_lines(publication)
     if remarks := describe_remarks(publication, name=visible):
         yield ""
         yield from remarks
     yield ""
     yield from _election_lines(publication)
+
+
+def _other_round_lines(publication: Publication) -> Iterator[str]:
+    for note in describe_rounds(publication, name=visible):
+        yield ""
+        yield note.text
+        if note.name:
+            yield f"{note.label}: {command_line('quorate', 'election', 'result', note.name)}"
 
 
 def _wording(

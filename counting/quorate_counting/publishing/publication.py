@@ -9,7 +9,7 @@ from base64 import urlsafe_b64decode
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from hashlib import sha256
-from typing import Any, NamedTuple, cast
+from typing import Any, Literal, NamedTuple, cast
 
 from quorate_counting.answers import pack
 from quorate_counting.counter import count
@@ -83,6 +83,27 @@ class PaperCount:
         return self.marks - self.ballots
 
 
+RoundStage = Literal["announced", "open", "over", "provisional", "annulled"]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class OtherRound:
+    """A run-off of an election, or the round that a run-off follows.
+
+    Attributes:
+        name: the name of its election.
+        read_token: in base64, if it is for members only and a link to it shall carry that.
+        publication: a run-off's result, once it is published.
+    """
+
+    name: str
+    title: str
+    stage: RoundStage
+    annulled_because: str = ""
+    read_token: str = field(default="", repr=False)
+    publication: "Publication | None" = None
+
+
 @dataclass(frozen=True, slots=True)
 class Publication:
     """An election's results, one for each question of its definition.
@@ -106,6 +127,9 @@ class Publication:
         tellers: the people who counted the paper ballots, if known. Only the certificate names
             them.
         recounts: the id and the signed result of each question whose write-ins are reviewed.
+        earlier_round: the round whose run-off this is, if that was looked up.
+        later_rounds: its run-offs so far, if they were looked up.
+        result_page: the address at which links to those rounds point, if there is one.
         all_voted: it closed at `closed_us` because all had voted.
     """
 
@@ -125,6 +149,9 @@ class Publication:
     paper: PaperCount | None = None
     tellers: tuple[str, ...] = ()
     recounts: tuple[tuple[str, bytes], ...] = ()
+    earlier_round: OtherRound | None = None
+    later_rounds: tuple[OtherRound, ...] = ()
+    result_page: str = ""
     all_voted: bool = False
 
     @classmethod
@@ -226,6 +253,11 @@ class Publication:
         return tuple(
             question for question, result in self.counted if result.decision == "undecided"
         )
+
+    @property
+    def has_had_runoff(self) -> bool:
+        """Whether voting in a run-off is over."""
+        return any(runoff.stage in {"over", "provisional"} for runoff in self.later_rounds)
 
     @property
     def has_unreviewed(self) -> bool:

@@ -32,4 +32,5 @@ def wording(  # noqa: PLR0913 - the last three are optional
         weighted=publication.definition.is_weighted(question),
         weight_unit=publication.definition.weight_unit,
         paper=bool(publication.paper and publication.paper.ballots),
+        has_had_runoff=publication.has_had_runoff,
     )

@@ -19,6 +19,7 @@ from quorate_counting.publishing.corrections import (
 )
 from quorate_counting.publishing.figures import describe_figures
 from quorate_counting.publishing.headline import Headline, headline
+from quorate_counting.publishing.other_rounds import RoundNote, describe_rounds
 from quorate_counting.publishing.pictures import pictures
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.question_wording import wording as wording  # noqa: PLC0414
@@ -76,6 +77,7 @@ class Section:
         warnings: the caveats that stand between the outcome and its pictures.
         pictures: the charts that show why the outcome is what it is.
         has_grave_corrections: a restore or a dispute is among the corrections.
+        other_rounds: the notes on the election's run-offs, and on the round before it.
     """
 
     text: str
@@ -105,6 +107,7 @@ class Section:
     warnings: Sequence[str] = ()
     pictures: Sequence[Chart] = ()
     has_grave_corrections: bool = False
+    other_rounds: Sequence[RoundNote] = ()
 
 
 class _Paragraphs(NamedTuple):
@@ -133,7 +136,8 @@ def sections(
         for paragraph, count in paragraph_counts.items()
         if count > 1 and count == len(all_sections)
     ]
-    return [replace(section, common=common) for section in all_sections]
+    other_rounds = describe_rounds(publication, gettext, name)
+    return [replace(section, common=common, other_rounds=other_rounds) for section in all_sections]
 
 
 def _build_section(

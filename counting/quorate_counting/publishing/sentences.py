@@ -156,6 +156,7 @@ class CountWording:
         weighted: the question is counted by weight.
         weight_unit: the definition's `weight_unit`. With one, weighted figures are shares.
         paper: some ballots were on paper, so void answers may be spoilt ones.
+        has_had_runoff: voting in the run-off is over.
     """
 
     def __init__(  # noqa: PLR0913 - all but three are optional
@@ -171,11 +172,13 @@ class CountWording:
         weighted: bool = False,
         weight_unit: str = "",
         paper: bool = False,
+        has_had_runoff: bool = False,
     ) -> None:
         self.neutral = neutral
         self.weighted = weighted or result.heads is not None
         self.weight_unit = weight_unit
         self._has_paper = paper
+        self._has_had_runoff = has_had_runoff
         self.question = question
         self.result = result
         self.names = names
@@ -321,6 +324,8 @@ class CountWording:
         seats = self.question.seats
         gettext = self.gettext
         empty = seats - len(result.elected)
+        if result.runoff and self._has_had_runoff:
+            return gettext("; {} went to a run-off").format(self.join(result.runoff))
         if result.runoff:
             return gettext("; {} go to a run-off").format(self.join(result.runoff))
         if result.decision == "vacant" and not result.elected:

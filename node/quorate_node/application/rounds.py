@@ -4,14 +4,23 @@
 
 Rule 1: a run-off that is annulled, or has missed its quorum, may be held again. One that leaves
 seats open has a run-off of its own. Any other is the last round.
-Rule 2: all rounds are for the same groups. So the read token of one gives those of the others.
+Rule 2: an election's read token gives those of its other rounds, if they are for the same groups or
+the same named voters.
 """
 
 from collections.abc import Sequence
 from typing import NamedTuple
 
 from quorate_counting.publishing.publication import Publication
-from quorate_counting.rounds import MAX_GAP_US, RoundFacts, ballot_digest, is_runoff, open_questions
+from quorate_counting.questions import Question
+from quorate_counting.rounds import (
+    MAX_GAP_US,
+    RoundFacts,
+    ballot_digest,
+    is_named_after,
+    is_runoff,
+    open_questions,
+)
 from quorate_node.application.queries import ElectionView, ResultQueries, Stage, view_of
 from quorate_node.auth.audience import INSIDER, Reader
 from quorate_replication import Elections, Replica
@@ -29,6 +38,8 @@ class Round(NamedTuple):
     announced_us: int
     read_token: bytes
     """Empty if it is public."""
+    voters: frozenset[str] = frozenset()
+    """The login ids, if it has no groups and its list of voters still exists."""
 
     @property
     def facts(self) -> RoundFacts:
@@ -37,10 +48,24 @@ class Round(NamedTuple):
         if isinstance(source, Removal):
             ballot = source.ballot
             ends_us = source.at_us
+            questions: Sequence[Question] = ()
         else:
-            ballot = ballot_digest(source.groups, source.terms.questions)
+            questions = source.terms.questions
+            ballot = ballot_digest(source.groups, questions)
             ends_us = source.end_us
-        return RoundFacts(source.name, source.title, ballot, self.announced_us, ends_us)
+        return RoundFacts(
+            source.name, source.title, ballot, self.announced_us, ends_us, source.groups, questions
+        )
+
+
+class _Outline(NamedTuple):
+    """What a quick search compares: the title, and the hashes of the texts of the questions.
+
+    Motions are left out, since they have no run-off.
+    """
+
+    title: str
+    texts: frozenset[int]
 
 
 class Rounds(NamedTuple):
@@ -51,7 +76,7 @@ class Rounds(NamedTuple):
 
 
 class _Neighbourhood(NamedTuple):
-    """An election, and the others with one of its questions, by the time of announcement."""
+    """An election, and those that may be its other rounds, by the time of announcement."""
 
     own: Round
     others: Sequence[Round]
@@ -64,7 +89,7 @@ class RoundQueries:
     def __init__(self, replica: Replica, results: ResultQueries) -> None:
         self._replica = replica
         self._results = results
-        self._texts: dict[bytes, frozenset[int]] = {}  # by the id of the announcement
+        self._outlines: dict[bytes, _Outline] = {}  # by the id of the announcement
 
     async def find(self, name: str, timeout_s: float, reader: Reader) -> Rounds | None:
         """Return the rounds that a reader may see, or None if the election is unknown or hidden."""
@@ -75,7 +100,11 @@ class RoundQueries:
             return None
 
         def is_visible(other: Round) -> bool:
-            return not other.read_token or reader.sees_all or nearby.holds_token  # rule 2
+            if not other.read_token or reader.sees_all:
+                return True
+            own = nearby.own
+            has_same_voters = bool(own.voters) and own.voters == other.voters
+            return nearby.holds_token and (bool(own.source.groups) or has_same_voters)  # rule 2
 
         earlier, later = await self._find_in_series(nearby, timeout_s)
         if earlier is not None and not is_visible(earlier):
@@ -91,10 +120,12 @@ class RoundQueries:
         own = _as_round(state, election)
         own_token = state.access(name).read_token
         holds_token = bool(own_token) and reader.has(own_token)
-        if not own.announced_us:  # a voter has created it
+        if len(self._outlines) > 2 * len(state.elections):  # most are of removed elections
+            self._outlines.clear()
+        # A voter's own election has no time of announcement.
+        if not own.announced_us or not self._outline(state, election).texts:
             return _Neighbourhood(own, (), holds_token)
 
-        texts = self._question_texts(state, election)
         others = [
             Round(removal, removal.announced_us, removal.read_token)
             for removal in state.removals
@@ -104,18 +135,31 @@ class RoundQueries:
             is_near = abs(other.end_us - election.end_us) <= 2 * MAX_GAP_US
             if other.name == name or not is_near or not state.audit_log.has_id(other.request_id):
                 continue
-            if texts & self._question_texts(state, other):
+            if self._may_be_related(state, election, other):
                 others.append(_as_round(state, other))
         others.sort(key=lambda other: other.announced_us)
         return _Neighbourhood(own, others, holds_token)
 
-    def _question_texts(self, state: Elections, election: Election) -> frozenset[int]:
-        """Return the hashes of the questions' texts. Each definition is parsed only once."""
-        if election.request_id not in self._texts:
-            questions = state.summary_of(election).terms().questions
-            hashes = frozenset(hash(question.text) for question in questions)
-            self._texts[election.request_id] = hashes
-        return self._texts[election.request_id]
+    def _may_be_related(self, state: Elections, election: Election, other: Election) -> bool:
+        outline = self._outline(state, election)
+        other_outline = self._outline(state, other)
+        if outline.texts & other_outline.texts:
+            return True
+        label = (election.name, outline.title)
+        other_label = (other.name, other_outline.title)
+        return is_named_after(label, other_label) or is_named_after(other_label, label)
+
+    def _outline(self, state: Elections, election: Election) -> _Outline:
+        """Return an election's outline. Each definition is parsed only once."""
+        if election.request_id not in self._outlines:
+            terms = state.summary_of(election).terms()
+            texts = frozenset(
+                hash(question.text)
+                for question in terms.questions
+                if not question.counting_method.is_motion
+            )
+            self._outlines[election.request_id] = _Outline(terms.title, texts)
+        return self._outlines[election.request_id]
 
     async def _find_in_series(self, nearby: _Neighbourhood, timeout_s: float) -> Rounds:
         """Follow each earlier election's run-offs, oldest first, until one leads to this."""
@@ -139,7 +183,7 @@ class RoundQueries:
         """Return the run-offs of an election (rule 1)."""
         later = [other for other in rounds if other.announced_us > first.announced_us]
         publication = await self._publication(first, timeout_s) if later else None
-        expected = b"" if publication is None else _expected_ballot(publication)
+        expected = [] if publication is None else open_questions(publication.counted)
         before = first.facts
         runoffs: list[Round] = []
         for candidate in later:
@@ -155,7 +199,7 @@ class RoundQueries:
                 break
             if all(result.decision != "no-quorum" for result in publication.results):
                 before = candidate.facts
-                expected = _expected_ballot(publication)
+                expected = open_questions(publication.counted)
         return runoffs
 
     async def _publication(self, counted: Round, timeout_s: float) -> Publication | None:
@@ -178,14 +222,10 @@ def _is_annulled(candidate: Round) -> bool:
     return isinstance(candidate.source, Removal) or bool(candidate.source.annulled_because)
 
 
-def _expected_ballot(publication: Publication) -> bytes:
-    """Return the digest of the run-off's ballot, or b"" if the result needs no run-off."""
-    questions = open_questions(publication.counted)
-    return ballot_digest(publication.definition.groups, questions) if questions else b""
-
-
 def _as_round(state: Elections, election: Election) -> Round:
     access = state.access(election.name)
     read_token = access.read_token if access.members_only else b""
     announced_us = state.audit_log.time_of(election.request_id)
-    return Round(view_of(state, election), announced_us, read_token)
+    electorate = None if election.box.groups else state.electorates.get(election.electorate_id)
+    voters = frozenset(() if electorate is None else (entry.name for entry in electorate.roll))
+    return Round(view_of(state, election), announced_us, read_token, voters)

@@ -154,11 +154,13 @@ def address_hash(address: str) -> int | None:
     return email_hash
 
 
-def printed_numbers(store: Store, election: str, identity: str) -> set[int]:
-    """Return the roll numbers of those who have a printed invitation; see `mail.printed`."""
-    sql = "SELECT text FROM mail_words WHERE (election, subject) = (?, ?) AND kind LIKE 'printed-%'"
+def printed_numbers(
+    store: Store, election: str, identity: str, prefix: str = "printed"
+) -> set[int]:
+    """Return the roll numbers of those who have a printed letter; see `mail.printed`."""
+    sql = "SELECT text FROM mail_words WHERE (election, subject) = (?, ?) AND kind LIKE ?"
     numbers: set[int] = set()
-    for (text,) in store.query(sql, (election, identity)):
+    for (text,) in store.query(sql, (election, identity, f"{prefix}-%")):
         numbers.update(int(word) for word in text.split() if word.isdecimal())
     return numbers
 

@@ -111,7 +111,7 @@ def _common_fields(mailing: Mailing, wording: Wording, kind: str) -> dict[str, o
         title = ballot.title or ballot.name
         opening = wording("meeting.text" if ballot.meeting else "mail.invitation.text", title=title)
         if kind != "invitation":
-            opening = wording(f"meeting.{kind}.text", title=title)
+            opening = wording(f"{'meeting' if ballot.meeting else 'mail'}.{kind}.text", title=title)
             title = wording.standard(ballot, kind, "subject", title)
     words, _ = wording.reworded(mailing.text)
     own_words = words if has_room_for_words(mailing, wording) else ""

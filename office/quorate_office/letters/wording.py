@@ -31,9 +31,11 @@ from quorate_office.i18n import (
     translations,
 )
 from quorate_office.i18n.plurals import inflect
-from quorate_office.letters.agenda import AgendaItem
+from quorate_office.letters.agenda import AgendaItem, one_line
+from quorate_office.letters.annulled import AnnulledElection
 from quorate_office.letters.mailing import LetterElection, Mailing
 from quorate_office.roll.credentials import Letter
+from quorate_office.sealed.restored import REASON as RESTORE_REASON
 from quorate_record.meetings import guest_name
 
 TEXTS: Mapping[str, str] = {
@@ -222,6 +224,14 @@ TEXTS: Mapping[str, str] = {
     "mail.extension.text": "Voting in “{title}” now ends later than we first said.",
     "mail.correction.subject": "Change to the ballot: {title}",
     "mail.correction.text": "The ballot of “{title}” has changed.",
+    "mail.cancellation.subject": "Annulled: {title}",
+    "mail.cancellation.text": "The election “{title}” is annulled.",
+    "mail.annulled.reason": "An election officer gave this reason: “{reason}”",
+    "mail.annulled.restore": "The voting system failed, and its backup may lack ballots.",
+    "mail.annulled.next": (
+        "No ballot in it counts, and it has no result. If it is held again, you will get a new "
+        "invitation."
+    ),
     "mail.revote": "You may vote again until then; your last ballot counts.",
     "mail.no_revote": "If you have already voted, your ballot stands. You cannot vote again.",
     "mail.restore.subject": "Please check your vote: {title}",
@@ -485,7 +495,12 @@ class Wording:
         return self.plain(f"{prefix}.{part}", title=title)
 
     def cancelled(self, mailing: Mailing) -> str:
-        """Return when a meeting will not take place, without markup; "" if it had no time."""
+        """Return why an election is annulled, or when a meeting was to be, without markup."""
+        if isinstance(mailing.ballot, AnnulledElection):
+            reason = mailing.ballot.reason
+            key = "mail.annulled.restore" if reason == RESTORE_REASON else "mail.annulled.reason"
+            explanation = self.plain(key, reason=one_line(reason))
+            return f"{explanation} {self.plain('mail.annulled.next')}"
         if mailing.ballot is None or not mailing.ballot.opens_us:
             return ""
         starts = self._local_time(mailing, mailing.ballot.opens_us)

@@ -24,12 +24,15 @@ from quorate_counting.definition import LASTING_CODES, Definition
 from quorate_counting.publishing.publication import Publication
 from quorate_office.election_toml import read_election_file
 from quorate_office.elections.roll_call import RollCall
+from quorate_office.letters.annulled import describe_annulled
 from quorate_office.letters.mailing import (
     LetterElection,
     election_from_cluster,
     election_or_meeting,
 )
 from quorate_office.letters.recipients import AddressBook, Only
+from quorate_office.mail.annulment_mail import find_annulled, require_invited
+from quorate_office.mail.identity import identity_of as identity_of  # noqa: PLC0414 - its released path
 from quorate_office.mail.meeting_mail import MeetingMail, find_meeting_mail
 from quorate_office.mail.participation import Participation, logins_of, meeting_participation
 from quorate_office.mail.queue import Kind
@@ -38,6 +41,7 @@ from quorate_office.publishing import fetch_publication
 from quorate_office.refusal import require_no_paper_awaited, require_reviewed
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.directory import Directory
+from quorate_office.rounds import with_rounds
 from quorate_proto.signing.encoding import from_json
 from quorate_proto.v1.election_pb2 import Election
 
@@ -57,7 +61,9 @@ class Audience:
         only: the login ids that were looked at. None is everybody.
         on_paper: the login ids that are no longer asked to vote, because they are marked for paper.
         sealed: the secret ballot that `publication` is about.
-        changes: what a correction reports, as `digest_ballot_changes` names it.
+        changes: what a correction reports, as `digest_ballot_changes` names it. For a result, its
+            casting votes.
+        invited: the login ids that an election's cancellation is limited to.
         meeting: what a mail about a meeting says, and to whom it is limited.
         participation: who has voted, for a result. Until `with_participation`, it names nobody.
         roll_call: who voted how, for the result of a roll call.
@@ -74,6 +80,7 @@ class Audience:
     on_paper: frozenset[str] = frozenset()
     sealed: SealedElection | None = None
     changes: str = ""
+    invited: frozenset[str] | None = None
     meeting: MeetingMail | None = None
     participation: Participation | None = None
     roll_call: RollCall | None = None
@@ -81,12 +88,12 @@ class Audience:
     @property
     def readers(self) -> frozenset[str] | None:
         """The login ids that the mail is limited to, or None if it is for all voters."""
-        return self.meeting.readers if self.meeting else None
+        return self.meeting.readers if self.meeting else self.invited
 
     def occasion(self, kind: Kind) -> str:
         """Return the `identity` of a new batch.
 
-        Each new end, restore, correction or remark gives another one, and so another mail.
+        Each new end, restore, correction, casting vote or remark gives one, and so another mail.
         """
         if self.meeting:
             return f"{self.identity} {self.meeting.occasion}".strip()
@@ -94,10 +101,13 @@ class Audience:
             Kind.EXTENSION: self.election.ends_us,
             Kind.RESTORE: self.election.restored_at_us,
             Kind.CORRECTION: self.changes,
+            Kind.RESULTS: self.changes,
+            Kind.CANCELLATION: self.election.ends_us,
         }
         if self.publication and self.publication.corrections.remarks:
-            events[Kind.RESULTS] = self.publication.corrections.remarks[-1].at_us
-        return f"{self.identity} {events[kind]}" if kind in events else self.identity
+            remark = self.publication.corrections.remarks[-1]
+            events[Kind.RESULTS] = f"{self.changes}{remark.at_us}"
+        return f"{self.identity} {events.get(kind, '')}".strip()
 
 
 def digest_ballot_changes(election: Election) -> str:
@@ -111,12 +121,6 @@ def digest_ballot_changes(election: Election) -> str:
     return sha256(json.dumps([notices, withdrawn]).encode()).hexdigest()
 
 
-def identity_of(election: Election) -> str:
-    """Return a value that differs between two elections that had the same name."""
-    ballot = repr((list(election.groups), list(election.choices))).encode()
-    return (election.sealed or election.definition_hash or sha256(ballot).digest()).hex()
-
-
 def find_subject(
     client: Client, name: str, kind: Kind, language: str, codes: CodeList | None = None
 ) -> Audience:
@@ -128,7 +132,7 @@ def find_subject(
     if kind == Kind.NOTICE:
         return Audience(_planned_election(client, name), "", letters=(), skipped={}, only=())
     if kind == Kind.CANCELLATION:
-        return _meeting_subject(Directory(client, codes), name, kind)
+        return _cancellation_subject(Directory(client, codes), name)
     election = election_or_meeting(client, name)
     if election.meeting:
         require_whole_meeting(election)
@@ -146,6 +150,17 @@ def _meeting_subject(directory: Directory, name: str, kind: Kind) -> Audience:
     return Audience(mail.election, identity, letters=(), skipped={}, only=(), meeting=mail)
 
 
+def _cancellation_subject(directory: Directory, name: str) -> Audience:
+    election = find_annulled(directory.client, directory.store, name)
+    if election is None:
+        return _meeting_subject(directory, name, Kind.CANCELLATION)
+    invited = require_invited(directory.store, election)
+    described = describe_annulled(election)
+    return Audience(
+        described, identity_of(election), letters=(), skipped={}, only=(), invited=invited
+    )
+
+
 def _results_subject(client: Client, name: str, election: Election, language: str) -> Audience:
     publication = _publication(client, name, language)
     require_reviewed(publication)
@@ -158,8 +173,9 @@ def _results_subject(client: Client, name: str, election: Election, language: st
         letters=(),
         skipped={},
         only=(),
-        publication=publication,
+        publication=with_rounds(client, publication, with_tokens=True),
         sealed=sealed,
+        changes="".join(result.casting_vote for result in publication.results),
         participation=Participation(voted=frozenset() if may_know else None),
         roll_call=find_roll_call(client, publication, whole=False),
     )

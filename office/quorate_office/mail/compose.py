@@ -4,7 +4,7 @@ The HTML loads nothing, so it tracks nobody. The organisation's own words are pl
 """
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cache, lru_cache
 from importlib import resources
 from typing import NamedTuple
@@ -14,6 +14,7 @@ from markupsafe import Markup
 
 from quorate_common.messages import Message
 from quorate_counting.display import visible
+from quorate_counting.publishing.other_rounds import describe_rounds
 from quorate_counting.publishing.publication import Publication
 from quorate_office.elections.roll_call import RollCall
 from quorate_office.i18n import translations
@@ -137,6 +138,7 @@ class Composer:
         self._opening = own_paragraphs or [self._standard("text")]
         if own_paragraphs and kind == Kind.CANCELLATION:  # nobody may miss that
             self._opening.insert(0, self._standard("text"))
+        self._other_rounds = self._round_passages()
         self._details = [paragraph for paragraph in self._detail_paragraphs() if paragraph]
 
     def _standard(self, part: str) -> str:
@@ -152,15 +154,23 @@ class Composer:
                 self._roll_call,
                 self._mailing.conventions,
             )
+        if self._kind == Kind.CANCELLATION:
+            return [self._wording.cancelled(self._mailing)]
         if self._election.meeting:
             return self._meeting_paragraphs()
         return [*_corrections(self._election, self.language), *self._period()]
 
+    def _round_passages(self) -> list[Passage]:
+        """Return what a result says about its run-offs, or about the round before it."""
+        if self._publication is None:
+            return []
+        linked = replace(self._publication, result_page=f"{self._mailing.sites[0]}result")
+        notes = describe_rounds(linked, translations(self.language).gettext, one_line)
+        return [Passage(note.text, (), note.link, note.label) for note in notes]
+
     def _meeting_paragraphs(self) -> list[str]:
         if self._kind == Kind.RESULTS:
             return []
-        if self._kind == Kind.CANCELLATION:
-            return [self._wording.cancelled(self._mailing)]
         period = self._wording.period(self._mailing)
         if self._kind == Kind.CORRECTION:
             return [period]
@@ -200,7 +210,7 @@ class Composer:
         passages = self._news.passages(news_of or letter.name, proxy_link)
         body = _Body(
             paragraphs=[greeting, *self._opening, *self._news.preface(self._kind, passages)],
-            passages=passages,
+            passages=[*passages, *self._other_rounds],
             details=[*self._details, *self._own_ballot(letter)],
             button=self._button(letter),
             absent=_Link(self._text("meeting.absent"), proxy_link),

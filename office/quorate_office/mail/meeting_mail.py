@@ -23,12 +23,14 @@ from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.instructions.instruction import read_lapsed
 from quorate_office.letters.editions import Edition
 from quorate_office.letters.mailing import LetterElection, election_or_meeting, invitation_to
-from quorate_office.letters.meeting_changes import Passage, describe_changes
+from quorate_office.letters.meeting_changes import describe_changes
 from quorate_office.letters.news import News
 from quorate_office.letters.outcomes import read_results
+from quorate_office.mail.annulment_mail import find_removed
 from quorate_office.mail.mailings import CANCELLED, Mailings, count_earlier, last_editions
 from quorate_office.mail.planning import failed_addresses, stalled_addresses
 from quorate_office.mail.queue import Kind, MailQueue
+from quorate_office.mail.untold import Untold
 from quorate_office.refusal import require_reviewed
 from quorate_office.roll.directory import Directory
 from quorate_office.store.database import Store
@@ -66,31 +68,6 @@ class MeetingMail(NamedTuple):
         """Store the edition, if this mailing is about to send one. Raises LocalError."""
         if self.digest == self.news.edition.digest:
             self.mailings(store).keep_edition(self.news.edition)
-
-
-class Untold(NamedTuple):
-    """The invited members who do not know of a meeting's changes, or that it is cancelled.
-
-    Attributes:
-        name: the meeting's name.
-        title: its title.
-        by_mail: how many of them mail can reach.
-        by_letter: how many it cannot.
-        was_mailed: whether the meeting has had any mail, and not only letters.
-        changes: what is new to most of them.
-    """
-
-    name: str
-    title: str
-    by_mail: int
-    by_letter: int
-    was_mailed: bool
-    changes: Sequence[Passage] = ()
-
-    @property
-    def members(self) -> int:
-        """How many there are."""
-        return self.by_mail + self.by_letter
 
 
 class _Reader(NamedTuple):
@@ -154,8 +131,8 @@ def _cancellation(directory: Directory, name: str) -> MeetingMail:
     edition = _cancelled_editions(directory.client, directory.store).get(name)
     if edition is None:
         problem = (
-            f"{name} is not a deleted meeting to which members were invited; to call a meeting "
-            "off, first see `quorate meeting delete`"
+            f"{name} is not a deleted meeting to which members were invited, nor an annulled "
+            "election; first see `quorate meeting delete` or `quorate election annul`"
         )
         raise local_error(problem, code="mail-not-cancelled")
     mailings = Mailings(directory.store, name, edition.terms.meeting_id)
@@ -174,12 +151,15 @@ def _cancelled_editions(client: Client, store: Store) -> dict[str, Edition]:
 
 
 def find_topic(client: Client, folder: Path, name: str) -> Election:
-    """Like `election_or_meeting`. A meeting that was deleted after it had invited is ANNULLED."""
+    """Like `election_or_meeting`. What was removed is ANNULLED; a meeting, if it had invited."""
     try:
         return election_or_meeting(client, name)
     except NotFound:
         with Store(folder, create=False) as store:
+            removed = find_removed(client, store, name)
             edition = last_editions(store).get(name)
+        if removed is not None:
+            return removed
         if edition is None:
             raise
     terms = edition.terms

@@ -15,6 +15,7 @@ from quorate_common.sample_members import is_practice
 from quorate_office.letters.recipients import AddressBook, Only
 from quorate_office.mail.audience import Audience, who_has_voted, with_voters
 from quorate_office.mail.compose import Composer, Words
+from quorate_office.mail.identity import batches_about
 from quorate_office.mail.marks import find_with_mark
 from quorate_office.mail.message import Mail
 from quorate_office.mail.planning import (
@@ -137,7 +138,8 @@ class Planner:
         self._subject = subject
         self._has_begun = batch is not None
         same_name = queue.batches(subject.election.name)
-        self.batches = [stored for stored in same_name if stored.is_about(subject.identity)]
+        is_annulled = request.kind == Kind.CANCELLATION
+        self.batches = batches_about(same_name, subject.identity, is_annulled=is_annulled)
         self.batch = self._batch_to_continue(batch)
 
     def _batch_to_continue(self, running_batch: int | None) -> int | None:

@@ -3,7 +3,7 @@
 The members' roll numbers are kept in the table of the organisation's words, `mail_words`, under
 kinds that no mail has: `printed-0`, `printed-50000` and so on. So they are shared, backed up and
 forgotten with the election's mail, and an earlier release passes over them. All letters about a
-meeting are also in its `Mailings`.
+meeting are also in its `Mailings`. An election's cancellations are under `cancelled-0` and so on.
 """
 
 import json
@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from quorate_office.letters.recipients import printed_numbers
+from quorate_office.mail.annulment_mail import CANCELLATION_LETTERS
 from quorate_office.mail.audience import identity_of
 from quorate_office.mail.mailings import Mailings
 from quorate_office.mail.meeting_mail import MeetingMail
@@ -56,12 +57,14 @@ class Printed(NamedTuple):
                 self.meeting.keep_edition(store)
                 mailings = self.meeting.mailings(store)
                 mailings.add_letters(self.kind, self.meeting.digest, new_numbers)
-            if self.kind != Kind.INVITATION:
+            if self.meeting and self.kind != Kind.INVITATION:
                 return
-            numbers = sorted(new_numbers | printed_numbers(store, self.election, self.identity))
+            prefix = CANCELLATION_LETTERS if self.kind == Kind.CANCELLATION else "printed"
+            earlier = printed_numbers(store, self.election, self.identity, prefix)
+            numbers = sorted(new_numbers | earlier)
             for start in range(0, len(numbers), _NUMBERS_PER_ROW):
                 text = " ".join(map(str, numbers[start : start + _NUMBERS_PER_ROW]))
-                row = (self.election, f"printed-{start}", self.identity, text)
+                row = (self.election, f"{prefix}-{start}", self.identity, text)
                 database.execute("REPLACE INTO mail_words VALUES (?, ?, ?, ?)", row)
 
 

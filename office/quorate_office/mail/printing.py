@@ -13,6 +13,7 @@ from quorate_common.address import is_local_url
 from quorate_common.messages import Message
 from quorate_common.sample_members import is_practice
 from quorate_office.lan import lan_url
+from quorate_office.letters.annulled import describe_annulled
 from quorate_office.letters.mailing import (
     LetterElection,
     Mailing,
@@ -27,6 +28,7 @@ from quorate_office.letters.mailing import (
 from quorate_office.letters.news import News, NewsWriter
 from quorate_office.letters.render import has_room_for_words, write_folder, write_pages, write_table
 from quorate_office.letters.wording import Wording
+from quorate_office.mail.annulment_mail import require_invited
 from quorate_office.mail.audience import identity_of
 from quorate_office.mail.compose import Words
 from quorate_office.mail.entries import address_book
@@ -198,6 +200,8 @@ class _Subject(NamedTuple):
     is_verified: bool = True
     identity: str = ""
     meeting: MeetingMail | None = None
+    readers: frozenset[str] | None = None
+    """The login ids that the letters are limited to."""
 
 
 class NoLettersError(LocalError):
@@ -220,15 +224,16 @@ def prepare_letters(client: Client | None, codes: CodeList, order: Order) -> Let
         sites = tuple(parse_root_url(site, allow_lan=True) for site in order.sites)
     only = {_listed_login(codes, typed) for typed in order.only} or None
     folder = codes.path.parent
-    election, is_verified, identity, meeting = _find_subject(client, codes, order)
+    election, is_verified, identity, meeting, readers = _find_subject(client, codes, order)
     name = election.name if election else None
     mailer = Mailer(folder)
 
     recipients, has_voters = _find_candidates(client, codes, election, only, order, mailer)
     if order.not_mailed:
         recipients = replace(recipients, letters=mailer.unreachable(name, recipients.letters))
-    if meeting:
-        recipients = replace(recipients, letters=_letters_for(meeting, recipients.letters))
+    if election:
+        letters = _letters_for(election, readers, recipients.letters)
+        recipients = replace(recipients, letters=letters)
     if not recipients.letters:
         problem = f"{codes.path}: nobody on this list gets a letter; nothing was written"
         if has_voters:
@@ -270,7 +275,12 @@ def _find_subject(client: Client | None, codes: CodeList, order: Order) -> _Subj
     topic = find_topic(client, folder, name)
     if topic.meeting == name:
         meeting = find_meeting_mail(Directory(client, codes), name, order.kind)
-        return _Subject(meeting.election, identity=identity_of(topic), meeting=meeting)
+        return _Subject(
+            meeting.election, identity=identity_of(topic), meeting=meeting, readers=meeting.readers
+        )
+    if order.kind == Kind.CANCELLATION and topic.annulled_because and not topic.meeting:
+        invited = require_invited(Directory(client, codes).store, topic)
+        return _Subject(describe_annulled(topic), identity=identity_of(topic), readers=invited)
     _require_invitation(order)
     election, is_verified = election_from_cluster(client, name)
     return _Subject(election, is_verified or is_set_up_in(folder, election), identity_of(topic))
@@ -282,11 +292,13 @@ def _require_invitation(order: Order) -> None:
         raise local_error(problem, code="letter-only-invitation")
 
 
-def _letters_for(meeting: MeetingMail, letters: Sequence[Letter]) -> Sequence[Letter]:
-    """Keep those whom a meeting's mailing is for. After the meeting, they need no code."""
-    if meeting.readers is not None:
-        letters = [letter for letter in letters if letter.name in meeting.readers]
-    if meeting.election.has_ended:
+def _letters_for(
+    election: LetterElection, readers: frozenset[str] | None, letters: Sequence[Letter]
+) -> Sequence[Letter]:
+    """Keep those whom a mailing is for. After the end, they need no code."""
+    if readers is not None:
+        letters = [letter for letter in letters if letter.name in readers]
+    if election.has_ended:
         return [letter._replace(code="") for letter in letters]
     return letters
 

@@ -4,14 +4,14 @@ from collections.abc import Iterable, Sequence
 from pathlib import Path
 
 from quorate_office import sharing
-from quorate_office.mail.audience import identity_of
+from quorate_office.mail.identity import batches_about, identity_of
 from quorate_office.mail.ledger import LEASE, QUEUE_FOLDER
 from quorate_office.mail.locking import sender_lock
 from quorate_office.mail.planner import Plan
 from quorate_office.mail.planning import failed_addresses, stalled_addresses
 from quorate_office.mail.queue import Batch, Delivery, Listing, MailQueue, Search, State
 from quorate_office.roll.credentials import Letter
-from quorate_proto.v1.election_pb2 import Election
+from quorate_proto.v1.election_pb2 import ELECTION_STATE_ANNULLED, Election
 
 
 class Tracking:
@@ -32,7 +32,8 @@ class Tracking:
             if is_abandoned and State.SENDING in batch.counts:
                 batch.counts[State.UNKNOWN] += batch.counts.pop(State.SENDING)
         if isinstance(election, Election):
-            return [batch for batch in batches if batch.is_about(identity_of(election))]
+            is_annulled = election.state == ELECTION_STATE_ANNULLED
+            return batches_about(batches, identity_of(election), is_annulled=is_annulled)
         return batches
 
     def deliveries(self, batch: int) -> list[Delivery]:

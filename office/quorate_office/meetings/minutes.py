@@ -43,6 +43,7 @@ from quorate_office.publishing import find_publication
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.former_names import stored_names
+from quorate_office.rounds import with_later_rounds
 from quorate_proto.signing.confusables import name_key
 from quorate_proto.signing.electorate import GUEST
 from quorate_proto.signing.encoding import FieldReader, from_json, to_base64, to_json
@@ -260,7 +261,7 @@ class _VoteReader:
         publication = find_publication(self.client, vote.name, language=self.language)
         if publication is None:
             return record
-        record = record._replace(publication=publication)
+        record = record._replace(publication=with_later_rounds(self.client, publication))
         if vote.paper_ballots:
             election = self.client.get_election(vote.name)
             record = record._replace(tellers=tellers_of(self.folder, election))

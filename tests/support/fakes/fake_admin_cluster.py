@@ -30,7 +30,7 @@ from quorate_proto.signing.actions import ID_BYTES
 from quorate_proto.signing.encoding import digest, to_json
 from quorate_proto.signing.roll import Add, Reissue, Remove
 from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse, NodeStatus
-from quorate_proto.v1.election_pb2 import Election, ElectionState
+from quorate_proto.v1.election_pb2 import Election, ElectionState, GetRoundsResponse
 from quorate_proto.v1.office_pb2 import Draft
 from quorate_proto.v1.record_pb2 import SEALED_STAGE_OPENING, GetSealedElectionResponse
 from quorate_proto.v1.roll_pb2 import GetRollHeadResponse, Voter
@@ -223,6 +223,12 @@ class OfficeStandIn:
 
     async def who_is_excluded(self, _name: str, **_: object) -> set[str]:
         return set()
+
+    async def get_removal(self, *_: object, **__: object) -> None:
+        return None
+
+    async def get_rounds(self, _: str) -> GetRoundsResponse:
+        return GetRoundsResponse()
 
     async def get_results(self, _: str) -> Results:
         return self.results

@@ -26,7 +26,7 @@ from quorate_counting.answers import Answer
 from quorate_counting.definition import Definition
 from quorate_proto.v1.auth_pb2 import GetChallengeResponse
 from quorate_proto.v1.ballot_pb2 import Receipt
-from quorate_proto.v1.election_pb2 import Election, ElectionState, MyElection
+from quorate_proto.v1.election_pb2 import Election, ElectionState, GetRoundsResponse, MyElection
 from quorate_proto.v1.record_pb2 import GetSealedElectionResponse
 from quorate_web.server.cluster import ClusterClient
 
@@ -169,6 +169,12 @@ class StandIn:
     async def check_ballot(self, *_: object, **__: object) -> CheckedBallot:
         self._fail()
         return CheckedBallot(self.checked, Receipt(), self.words)
+
+    async def get_removal(self, *_: object, **__: object) -> None:
+        return None
+
+    async def get_rounds(self, _: str) -> GetRoundsResponse:
+        return GetRoundsResponse()
 
     async def get_results(self, _: str) -> Results:
         self._fail()

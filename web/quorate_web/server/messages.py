@@ -85,7 +85,7 @@ def time_left_ms(details: ElectionDetails) -> int:
 def why_not_open(details: ElectionDetails) -> MessageTexts | None:
     """Return why nobody can vote now, or None if voting is open."""
     election = details.election
-    if election.HasField("delete_time"):
+    if election.HasField("delete_time") and not election.annulled_because:
         return DELETED
     match ElectionState(election.state):
         case ElectionState.OPEN if time_left_ms(details):
@@ -98,6 +98,15 @@ def why_not_open(details: ElectionDetails) -> MessageTexts | None:
             return awaits_paper(election)
         case _:
             return _CLOSED, lazy("It ended: %(when)s", when=End(election.end_time.ToDatetime(UTC)))
+
+
+def no_result_yet(election: Election) -> MessageTexts:
+    """Return the message on the result's page, until voting ends."""
+    ends = election.end_time.ToDatetime(UTC)
+    no_result = lazy("Nobody knows a result before the end: %(when)s", when=End(ends))
+    if election.state == ElectionState.ANNOUNCED:
+        return _NOT_OPEN, no_result
+    return lazy("This election is still open"), no_result
 
 
 def awaits_paper(election: Election) -> MessageTexts:

@@ -20,6 +20,7 @@ from starlette.responses import HTMLResponse, RedirectResponse, Response
 from quorate_client import InvalidRequest, NotFound, QuorateError, Unauthenticated
 from quorate_common.address import client_network
 from quorate_office.i18n import LANGUAGES
+from quorate_proto.signing.encoding import to_base64
 from quorate_web.server.attachments import AttachmentCache
 from quorate_web.server.ballot_form import carried
 from quorate_web.server.cluster import ClusterClient
@@ -33,6 +34,7 @@ from quorate_web.server.middleware.security import MAX_BODY_BYTES, cors_headers
 from quorate_web.server.page import Page
 from quorate_web.server.reader import COOKIE as READ_COOKIE
 from quorate_web.server.reader import Reader, reading_as
+from quorate_web.server.removals import describe_removal, find_removal
 from quorate_web.server.rendering import Renderer
 from quorate_web.server.session import (
     ADDING_COOKIE,
@@ -55,7 +57,13 @@ from quorate_web.server.session import (
     short_tag,
 )
 from quorate_web.server.settings import Language, Settings
-from quorate_web.server.voter_pages import ForeignBallotPage, LoginPage, MessagePage, NotFoundPage
+from quorate_web.server.voter_pages import (
+    ForeignBallotPage,
+    LoginPage,
+    MessagePage,
+    NotFoundPage,
+    RefusedCodePage,
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -102,7 +110,8 @@ LOGIN_ERRORS = {
     "often": lazy("Too many tries. Please wait a minute, and try again; nothing is lost."),
     "refused": lazy(
         "This name and this code do not match. Compare both with your letter, or try the code "
-        "without a name. If your code was replaced, use your newest e-mail or letter."
+        "without a name. If your code was replaced, use your newest e-mail or letter. A code "
+        "also ends when the ballots of its election are deleted."
     ),
     "silent": lazy(
         "The voting service does not answer. Nothing is lost; please try again in a moment."
@@ -439,9 +448,25 @@ class RequestContext:
             return self.show_login(403, error=_OTHER_CODE_KEPT)
         return redirect("/", next=election, meeting=meeting, own="1")
 
-    def show_not_found(self) -> Response:
+    async def show_not_found(self) -> Response:
         """Respond with 404. The page is the same for a missing election and one for members."""
-        return self.render_page(NotFoundPage(name=self.query("name")), 404)
+        name = self.query("name")
+        removed = await self.show_removal(self.form.value("election") or name, 404)
+        return removed or self.render_page(NotFoundPage(name=name), 404)
+
+    async def show_removal(
+        self, name: str, status: int, *, code_lookup: bytes = b""
+    ) -> Response | None:
+        """Respond that officers have removed an election or a meeting, if the visitor may know."""
+        login = b"" if code_lookup else self.reader.login  # a new code may be another person's
+        removal = await find_removal(self.client, name, login=login, code_lookup=code_lookup)
+        if removal is None:
+            return None
+        title, *texts = describe_removal(removal)
+        proof = {"lookup": [to_base64(code_lookup)]}
+        if code_lookup:
+            return self.render_page(RefusedCodePage(title=title, texts=texts, posted=proof), status)
+        return self.show_message(title, *texts, status=status)
 
     def require_login(self) -> Response:
         """Ask a voter without a valid session to log in."""
@@ -489,9 +514,11 @@ def page(function: View) -> Endpoint:
             with reading_as(ctx.reader):
                 response = await function(ctx)
         except Unauthenticated:
-            return ctx.require_login()
+            # The login of one election ends when that is removed.
+            return await ctx.show_removal(form.value("election"), 403) or ctx.require_login()
         except NotFound:
-            return ctx.show_not_found()
+            with reading_as(ctx.reader):
+                return await ctx.show_not_found()
         except InvalidRequest:
             raise HTTPException(400) from None
         except QuorateError as error:

@@ -32,6 +32,13 @@ class ForeignBallotPage(MessagePage):
 
 
 @dataclass(frozen=True, kw_only=True)
+class RefusedCodePage(MessagePage):
+    """The answer to the code of something removed. Its language links send `posted` again."""
+
+    posted: FormFields
+
+
+@dataclass(frozen=True, kw_only=True)
 class LoginPage(Page):
     """The form for a voter's code."""
 

@@ -28,6 +28,14 @@ class Failure extends Error {
   }
 }
 
+/** The code's election or meeting is removed. The server says why to the holder of `lookup`. */
+class Removed extends Error {
+  constructor(lookup) {
+    super("the code is no longer needed");
+    this.lookup = lookup;
+  }
+}
+
 // A browser that needs TweetNaCl loads it now: this server may be gone once the code is typed.
 if (form && isSecureContext) createSigner(crypto.getRandomValues(new Uint8Array(SEED_BYTES))).catch(() => {});
 
@@ -43,6 +51,11 @@ form?.addEventListener("submit", async (event) => {
     [server, challenge] = await firstChallenge(names[0], code);
     await logIn(server, names, code, challenge);
   } catch (error) {
+    if (error instanceof Removed) {
+      await endLogins(server);
+      submit(server, "/login", { lookup: error.lookup });
+      return;
+    }
     if (error instanceof Failure && ["refused", "nameless"].includes(error.flaw)) await endLogins(server);
     if (error instanceof Failure) complain(error.flaw);
     else if (error instanceof CodedError && error.code.startsWith("code-")) complain("slip");
@@ -109,6 +122,7 @@ async function sign(server, typed, code, challenge = null) {
   const answer = challenge ?? (await post(server, "/challenge", await lookupFields(typed, code)));
   const given = answer?.ok && (await answer.json().catch(() => null));
   if (!given) throw new Failure(answer);
+  if (given.removed) throw new Removed(toBase64(await deriveLookup(code)));
   const name = given.name ?? typed;
   if (!name) throw new Failure(answer, "nameless");
   const keys = await deriveVoterKeys(code, fromBase64(given.cluster), name);

@@ -212,7 +212,8 @@ def annul(
     """Annul an election.
 
     For the registrar. If nobody has voted yet, the election is removed and its name can be used
-    again. Otherwise its ballots are discarded, and anyone who looks it up sees the reason.
+    again. Otherwise its ballots are discarded. In both cases the members' links show the reason,
+    and `quorate mail cancellation` tells those who were invited.
 
     Example: quorate election annul lunch --reason "the wrong list of choices"
     """
@@ -220,6 +221,9 @@ def annul(
     confirm(f"Annul {name}? Its ballots will be discarded.", yes=yes or repeated_id is not None)
     with settings.client() as client, interrupt_hint(settings.election_command("show", name)):
         ended = manage.annul(client, Path(), name, reason, act_id=repeated_id)
+        from quorate_cli.options import untold  # noqa: PLC0415 - it loads all of the mail
+
+        untold.warn_of_untold_annulment(client, name)
     result = ended.act
     if ended.is_key_spent:
         console.print_note(_key_advice(ended))

@@ -7,7 +7,6 @@ from typing import Annotated
 
 import typer
 
-from quorate_cli.commands.meeting.untold import warn_of_untold_changes
 from quorate_cli.options import prompts
 from quorate_cli.options.actions import action_id, interrupt_hint
 from quorate_cli.options.common import (
@@ -29,6 +28,7 @@ from quorate_cli.options.meeting import (
     vote_name,
 )
 from quorate_cli.options.rewording import MeaningQuestion, SameMeaningOption
+from quorate_cli.options.untold import warn_of_untold_changes
 from quorate_cli.output import console
 from quorate_cli.output.meetings import vote_json, vote_traits
 from quorate_client import Client, LocalError, Meeting, MeetingVote, VoteResult

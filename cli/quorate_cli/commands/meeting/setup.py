@@ -6,7 +6,6 @@ from typing import Annotated
 
 import typer
 
-from quorate_cli.commands.meeting.untold import warn_of_untold_cancellation, warn_of_untold_changes
 from quorate_cli.options.common import Settings, file_argument, with_settings
 from quorate_cli.options.meeting import (
     CodesOption,
@@ -16,6 +15,7 @@ from quorate_cli.options.meeting import (
 )
 from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.options.rewording import MeaningQuestion, SameMeaningOption
+from quorate_cli.options.untold import warn_of_untold_cancellation, warn_of_untold_changes
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line
 from quorate_cli.output.meetings import (

@@ -28,6 +28,7 @@ from quorate_office.elections.runoff import default_name
 from quorate_office.elections.voters import missing_members
 from quorate_office.jobs.turnout import history
 from quorate_office.letters.wording import Wording
+from quorate_office.mail.untold import Untold
 from quorate_office.relay.officer import Progress
 from quorate_office.roll.directory import Member
 from quorate_office.roll.shares.units import weight_unit
@@ -44,7 +45,7 @@ from quorate_web.desk.elections.status import ElectionStatus, read_status
 from quorate_web.desk.elections.turnout_chart import TurnoutChart, turnout_chart
 from quorate_web.desk.fields import FieldError, format_timestamp
 from quorate_web.desk.hosting.before_opening import Card, check_before_opening
-from quorate_web.desk.mail.mail_state import site_for
+from quorate_web.desk.mail.mail_state import site_for, untold_annulment
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.desk.sign_in.offer import PublicLink, Waiting, count_attempts, public_link
 from quorate_web.server.form import FormFields
@@ -138,6 +139,9 @@ class ElectionPage(Page):
     trustee_page_hash: Callable[[], str]
     is_stuck: bool
 
+    untold: Untold | None
+    """The invited members who do not know that it is annulled."""
+
     # After the count
     outcomes: Sequence[Section]
     remarks: Sequence[str]
@@ -221,6 +225,7 @@ async def _show(
         has_mail_account=ctx.desk.organisation.mail.is_set_up,
         trustee_page_hash=trustee_page_hash,
         is_stuck=is_stuck,
+        untold=await untold_annulment(ctx, election),
         outcomes=sections(publication, ctx.gettext) if publication else [],
         remarks=remarks_for(ctx, publication) if publication else [],
         named_votes=await read_named_votes(ctx, publication, ctx.gettext),

@@ -1,6 +1,7 @@
 """Desk views for the officers' actions on an announced election, such as extending or annulling."""
 
 from collections.abc import Callable
+from dataclasses import dataclass
 from functools import partial
 
 from starlette.responses import Response
@@ -13,13 +14,24 @@ from quorate_client import (
 )
 from quorate_office.elections import manage
 from quorate_office.mail import Kind, Request
+from quorate_office.mail.untold import Untold
 from quorate_web.desk.elections.election_page import show_error
 from quorate_web.desk.fields import FormError
-from quorate_web.desk.mail.mail_state import sender_of
+from quorate_web.desk.mail.mail_state import sender_of, untold_removal
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.i18n import End, lazy
+from quorate_web.server.page import Page
 from quorate_web.server.request import redirect
+
+
+@dataclass(frozen=True, kw_only=True)
+class RemovedPage(Page):
+    """The step after annulling an election to which members were invited, and nobody voted in."""
+
+    template = "desk/elections/removed.html"
+
+    untold: Untold
 
 
 @desk_page
@@ -63,6 +75,8 @@ async def annul(ctx: DeskContext) -> Response:
     except LocalError as error:
         return await show_error(ctx, describe_error(error))
     if ended.act.outcome == ActionOutcome.DONE:  # an election that stays gives ANNULLED
+        if untold := await untold_removal(ctx, name):
+            return ctx.render_page(RemovedPage(untold=untold))
         return ctx.show_message(
             lazy("%(name)s is annulled", name=name),
             lazy("Nobody had voted, so the election was deleted. You can use its name again."),

@@ -21,6 +21,7 @@ from quorate_common.data_format import DataFormat
 from quorate_office.checks.continuous.troubles import Kind, Trouble
 from quorate_office.elections import practice
 from quorate_office.elections.restores import open_restores
+from quorate_office.mail.untold import Untold
 from quorate_office.organisation.settings import Organisation
 from quorate_office.register import new_year_offset_s
 from quorate_office.sealed.election_files import unannounced_elections
@@ -32,6 +33,7 @@ from quorate_web.desk.continuous_checks import TroubleReport, current_troubles, 
 from quorate_web.desk.elections.freezes import orphaned_freezes
 from quorate_web.desk.elections.status import ElectionStatus, read_status
 from quorate_web.desk.hosting.chores import Chores, read_chores
+from quorate_web.desk.mail.mail_state import untold_removals
 from quorate_web.desk.paging import PAGE_SIZE
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, offline_page
@@ -86,6 +88,7 @@ class HomePage(Page):
     on_hold: Sequence[str]
     attempts: Waiting
     freezes: Sequence[RollFreeze]
+    removals: Sequence[Untold]
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -157,6 +160,7 @@ async def _home_page(
         on_hold=await ctx.desk.run(held_elections),
         attempts=await count_attempts(ctx),
         freezes=await orphaned_freezes(ctx),
+        removals=await untold_removals(ctx, announced_names),
     )
 
 

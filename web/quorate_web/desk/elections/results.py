@@ -15,6 +15,7 @@ from quorate_counting.publishing.sentences import Translate
 from quorate_office.named_votes import describe_roll_call, find_roll_call
 from quorate_office.publishing import find_publication, with_tellers
 from quorate_office.results import certificate_times
+from quorate_office.rounds import with_rounds
 from quorate_web.desk.elections.code_count import read_disclosed
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.page import Page
@@ -104,4 +105,9 @@ async def read_named_votes(
 async def _publication(ctx: DeskContext, name: str, language: str) -> Publication | None:
     format_end = ctx.site.renderer.localizers[language].format_end
     find = partial(find_publication, name=name, language=language, format_end=format_end)
-    return await ctx.desk.run(find)
+    publication = await ctx.desk.run(find)
+    if publication is None:
+        return None
+    return await ctx.desk.run(
+        partial(with_rounds, publication=publication, result_page="/election")
+    )

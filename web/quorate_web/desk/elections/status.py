@@ -2,6 +2,7 @@
 
 from dataclasses import dataclass
 from datetime import datetime
+from functools import partial
 from typing import Literal
 
 from quorate_client import (
@@ -15,9 +16,10 @@ from quorate_client.validation import from_microseconds
 from quorate_common.sample_members import is_practice
 from quorate_counting.publishing.corrections import swayed_by_disputes
 from quorate_counting.publishing.publication import Publication
-from quorate_office.elections.runoff import default_name, needs_runoff
+from quorate_office.elections.runoff import needs_runoff
 from quorate_office.elections.state import AnnouncedElection
 from quorate_office.publishing import read_publication
+from quorate_office.rounds import with_rounds
 from quorate_office.sealed.actions import signed_pages
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import Election
@@ -166,9 +168,11 @@ async def read_status(ctx: DeskContext, name: str) -> ElectionStatus:
     if election.sealed:
         sealed = await ctx.client.get_sealed_election(name, e=election.sealed)
     state, publication = await _state(ctx, details, sealed)
-    runoff = ""
     if publication is not None and needs_runoff(publication):
-        runoff = await _find_runoff(ctx, name, is_sealed=bool(sealed))
+        publication = await ctx.desk.run(
+            partial(with_rounds, publication=publication, result_page="/election")
+        )
+    runoff = _runoff_name(publication)
     return ElectionStatus(
         details=details,
         sealed=sealed,
@@ -182,17 +186,10 @@ async def read_status(ctx: DeskContext, name: str) -> ElectionStatus:
     )
 
 
-async def _find_runoff(ctx: DeskContext, first_round: str, *, is_sealed: bool) -> str:
-    """Return the name of the run-off, or "". It is recognised only by its suggested name."""
-    language = ctx.desk.organisation.document_language()
-    names = [default_name(first_round, language, is_sealed=is_sealed)]
-    english_name = default_name(first_round)
-    if english_name not in names:
-        names.append(english_name)
-    for name in names:
-        if await find_election(ctx, name) is not None:
-            return name
-    return ""
+def _runoff_name(publication: Publication | None) -> str:
+    """Return the name of the first run-off that is not annulled, or ""."""
+    runoffs = publication.later_rounds if publication else ()
+    return next((runoff.name for runoff in runoffs if runoff.stage != "annulled"), "")
 
 
 async def _has_page_changed(ctx: DeskContext, sealed: SealedElection | None) -> bool:

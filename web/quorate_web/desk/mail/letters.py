@@ -139,7 +139,9 @@ async def letters(ctx: DeskContext) -> Response:
 async def _show_form(ctx: DeskContext, form: Form, *errors: FieldError) -> Response:
     name = form.value("election")
     election = await subject_of(ctx, name) if name else None
-    kinds = kinds_for(election) if election and election.meeting else ()
+    kinds = (
+        kinds_for(election) if election and (election.meeting or election.annulled_because) else ()
+    )
     if kinds and form.value("kind") not in kinds:
         form = Form({**form.fields, "kind": [kinds[0]]})
     page = LettersPage(

@@ -222,7 +222,7 @@ async def _read_topic(ctx: DeskContext) -> Topic:
     has_form = bool(ctx.form.fields)
     offers_result = election.state == ElectionState.PUBLISHED and not has_form
     default_kind = Kind.RESULTS if offers_result else Kind.INVITATION
-    if election.meeting:
+    if election.meeting or election.annulled_because:
         default_kind = kinds_for(election)[0]
     return Topic(
         election=election,
@@ -434,12 +434,12 @@ def _drop_reminder(topic: Topic, iso_time: str) -> None:
 
 @desk_page
 async def dismiss(ctx: DeskContext) -> Response:
-    """Forget the mail of a deleted meeting, whose members need not be told."""
+    """Forget the mail of a deleted meeting or an annulled election, and tell nobody."""
     topic = await _read_topic(ctx)
-    is_cancelled = topic.election.meeting and Kind.CANCELLATION in kinds_for(topic.election)
+    is_cancelled = Kind.CANCELLATION in kinds_for(topic.election)
     if is_cancelled and confirmed(ctx):
         await asyncio.to_thread(topic.mailer.forget, topic.election.name)
-    return redirect("/meetings")
+    return redirect("/meetings" if topic.election.meeting else "/")
 
 
 @desk_page

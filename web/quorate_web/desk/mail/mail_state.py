@@ -1,10 +1,11 @@
 """The desk's mailer and background sender, and what other pages show about an election's mail."""
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime
+from functools import partial
 from typing import NamedTuple
 from zoneinfo import ZoneInfo
 
@@ -17,6 +18,11 @@ from quorate_office.jobs.mail_status import MailState as MailState  # noqa: PLC0
 from quorate_office.jobs.mail_status import read_mail_state
 from quorate_office.lan import lan_url
 from quorate_office.mail import Mailer
+from quorate_office.mail.annulment_mail import (
+    find_untold_annulment,
+    find_untold_removal,
+    find_untold_removals,
+)
 from quorate_office.mail.health import MailHealth
 from quorate_office.mail.meeting_mail import (
     Untold,
@@ -145,3 +151,25 @@ async def untold_cancellations(ctx: DeskContext) -> Sequence[Untold]:
     with suppress(LocalError):
         return await ctx.desk.members(find_untold_cancellations)
     return ()
+
+
+async def untold_annulment(ctx: DeskContext, election: Election) -> Untold | None:
+    """Return who has not been told that an election is annulled, like `untold_members`."""
+    if election.annulled_because and not election.meeting:
+        with suppress(LocalError):
+            return await ctx.desk.members(partial(find_untold_annulment, election=election))
+    return None
+
+
+async def untold_removals(ctx: DeskContext, existing: Collection[str]) -> Sequence[Untold]:
+    """Return the removed elections whose members have not been told, like `untold_members`."""
+    with suppress(LocalError):
+        return await ctx.desk.members(partial(find_untold_removals, existing=existing))
+    return ()
+
+
+async def untold_removal(ctx: DeskContext, name: str) -> Untold | None:
+    """Like `untold_removals`, for one name."""
+    with suppress(LocalError):
+        return await ctx.desk.members(partial(find_untold_removal, name=name))
+    return None

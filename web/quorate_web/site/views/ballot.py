@@ -136,6 +136,8 @@ async def open_ballot(ctx: RequestContext, name: str) -> Response:
     if ctx.session is None:
         return ctx.require_login()
     mine = await find_my_election(ctx, ctx.session, name)
+    if mine is None and (removed := await ctx.show_removal(name, 403)):
+        return removed
     if needs_other_code(ctx.session, mine):
         return ctx.ask_for_own_code(election=name)
     if mine is None:
@@ -200,7 +202,7 @@ async def review(ctx: RequestContext, session: Session) -> Response:
         if checked.outcome in receipt.WAS_CAST:
             return receipt.redirect_to_receipt(ctx, session, ballot)
     if await _has_other_code(ctx, session, name):
-        return ctx.ask_for_own_code()
+        return await ctx.show_removal(name, 403) or ctx.ask_for_own_code()
     details, answers, errors = await read_answers(ctx, name)
     if refusal := messages.why_not_open(details):
         ctx.session = session

@@ -26,6 +26,7 @@ from quorate_web.server.i18n import lazy
 from quorate_web.server.middleware.rate_limit import LOGINS_PER_NAME
 from quorate_web.server.reader import COOKIE as READ_COOKIE
 from quorate_web.server.reader import parse_read_token
+from quorate_web.server.removals import find_removal
 from quorate_web.server.request import (
     LOGIN_ERRORS,
     OTHER_CODE,
@@ -74,6 +75,11 @@ class CookieCheckPage(MessagePage):
 @page
 async def login_form(ctx: RequestContext) -> Response:
     """Show the login form. A letter's link fills it from the URL fragment, which no server sees."""
+    # A voter who is logged in comes here from an election or a meeting that refuses their login.
+    if ctx.session is not None and not ctx.query("link"):
+        removed = await ctx.show_removal(ctx.query("next") or ctx.query("meeting"), 200)
+        if removed is not None:
+            return removed
     return ctx.show_login(error=OTHER_CODE if ctx.query("own") else None)
 
 
@@ -100,6 +106,8 @@ async def challenge(ctx: RequestContext) -> Response:
         answer["display_name"] = entry.display_name
         if entry.electorate:
             answer["electorate"] = to_base64(entry.electorate)
+    elif await find_removal(ctx.client, "", code_lookup=_lookup_key(ctx.form)):
+        answer["removed"] = True
     if ctx.site.settings.urls:  # Only then can the script choose another server.
         answer["ready"] = await _is_ready(ctx)
     return JSONResponse(answer)
@@ -122,9 +130,10 @@ async def log_in(ctx: RequestContext) -> Response:
         session = await _new_session(ctx, name, form)
         sign_in_logins = await _sign_in_logins(ctx, session, form)
     except Unauthenticated:
-        return _refuse_login(ctx, name)
+        return await _refuse_login(ctx, name)
     except ValueError:
-        return ctx.show_login(422, error=LOGIN_ERRORS["slip"])
+        removed = await ctx.show_removal("", 403, code_lookup=_lookup_key(form))
+        return removed or ctx.show_login(422, error=LOGIN_ERRORS["slip"])
     except QuorateError:
         return ctx.show_login(503, error=LOGIN_ERRORS["silent"])
     if not ctx.is_form_of(session):
@@ -143,10 +152,12 @@ async def log_in(ctx: RequestContext) -> Response:
     return response
 
 
-def _refuse_login(ctx: RequestContext, name: str) -> Response:
-    """Show the form again. The device may be lent, so its logins end (`session`, rule 5)."""
-    response = ctx.show_login(403, error=LOGIN_ERRORS["refused" if name else "nameless"])
-    if ctx.logins and not ctx.is_adding and "election" not in ctx.form:
+async def _refuse_login(ctx: RequestContext, name: str) -> Response:
+    """Say why a code is refused. The device may be lent, so its logins end (`session`, rule 5)."""
+    has_ballot = "election" in ctx.form
+    removed = await ctx.show_removal("", 403, code_lookup=_lookup_key(ctx.form))
+    response = removed or ctx.show_login(403, error=LOGIN_ERRORS["refused" if name else "nameless"])
+    if ctx.logins and not ctx.is_adding and not has_ballot:
         _end_logins(ctx, response)
     return response
 

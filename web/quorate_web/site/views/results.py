@@ -1,12 +1,12 @@
 """An election's result as a page, a certificate or a file, or why there is none yet."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 
 from starlette.responses import Response
 
-from quorate_client import ElectionDetails, GetResultsOutcome, Results, SealedElection
+from quorate_client import ElectionDetails, GetResultsOutcome, Results, SealedElection, reading_with
 from quorate_client.validation import from_microseconds
 from quorate_counting.publishing.certificate import Certificate, certificate
 from quorate_counting.publishing.code_count import NO_DESK, describe_code_count
@@ -16,11 +16,12 @@ from quorate_counting.publishing.sections import Section, sections
 from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.publishing import describe_sealed, read_publication
 from quorate_office.results import FormatEnd, certificate_times
+from quorate_office.rounds import add_rounds, published_runoffs
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.record_pb2 import GetSealedElectionResponse
 from quorate_web.server.i18n import End, Text, lazy
-from quorate_web.server.messages import MessageTexts, annulled, awaits_paper
+from quorate_web.server.messages import MessageTexts, annulled, awaits_paper, no_result_yet
 from quorate_web.server.page import Page
 from quorate_web.server.remarks import remarks_for
 from quorate_web.server.request import RequestContext, page, redirect
@@ -87,6 +88,23 @@ async def _read_published(
     return _PublishedElection(publication, details, sealed)
 
 
+async def _with_rounds(ctx: RequestContext, published: _PublishedElection) -> _PublishedElection:
+    """Add the election's other rounds, and let the visitor follow the links to them."""
+    rounds = await ctx.client.get_rounds(published.publication.name)
+    for other in (rounds.earlier, *rounds.later):
+        ctx.reader.add(other.election.name, other.read_token)
+    publications: dict[str, Publication] = {}
+    for runoff in published_runoffs(rounds):
+        name = runoff.election.name
+        with reading_with(runoff.read_token):
+            results = await ctx.client.get_results(name)
+            if results.outcome == GetResultsOutcome.AVAILABLE:
+                counted = await _read_published(ctx, name, results, SOURCE_LANGUAGE)
+                publications[name] = counted.publication
+    linked = replace(published.publication, result_page="/result")
+    return replace(published, publication=add_rounds(linked, rounds, publications))
+
+
 @page
 async def result(ctx: RequestContext) -> Response:
     """Show a result, or say when to look again."""
@@ -97,6 +115,7 @@ async def result(ctx: RequestContext) -> Response:
     localizer = ctx.site.renderer.localizers[ctx.language]
     translate = localizer.catalogue.gettext
     published = await _read_published(ctx, name, results, ctx.language, localizer.format_end)
+    published = await _with_rounds(ctx, published)
     election = published.details.election if published.details else None
     read_token = ctx.reader.token(name) if election and election.members_only else b""
     if election and published.sealed:
@@ -124,6 +143,7 @@ async def site_certificate(ctx: RequestContext) -> Response:
         return await _show_pending(ctx, name, results)
     localizer = ctx.site.renderer.localizers[ctx.language]
     published = await _read_published(ctx, name, results, ctx.language, localizer.format_end)
+    published = await _with_rounds(ctx, published)
     content = certificate(
         published.publication,
         organisation if is_named else "",
@@ -144,6 +164,9 @@ async def result_file(ctx: RequestContext) -> Response:
         return redirect("/result", name=name)
     write, media_type = _FILES[suffix]
     published = await _read_published(ctx, name, results, SOURCE_LANGUAGE)
+    if suffix == "html":  # a saved page has no address for links
+        published = await _with_rounds(ctx, published)
+        published = replace(published, publication=replace(published.publication, result_page=""))
     headers = {"Content-Disposition": f'attachment; filename="result.{suffix}"'}
     return Response(write(published.publication), media_type=media_type, headers=headers)
 
@@ -153,12 +176,7 @@ async def _show_pending(ctx: RequestContext, name: str, results: Results) -> Res
     texts: MessageTexts
     match results.outcome:
         case GetResultsOutcome.ELECTION_OPEN:
-            open_election = await ctx.client.get_election(name)
-            until = open_election.end_time.ToDatetime(UTC)
-            texts = (
-                lazy("This election is still open"),
-                lazy("Nobody knows a result before the end: %(when)s", when=End(until)),
-            )
+            texts = no_result_yet(await ctx.client.get_election(name))
         case GetResultsOutcome.AWAITS_PAPER:
             texts = awaits_paper(await ctx.client.get_election(name))
         case GetResultsOutcome.COUNTING:
@@ -174,7 +192,7 @@ async def _show_pending(ctx: RequestContext, name: str, results: Results) -> Res
         case GetResultsOutcome.ELECTION_ANNULLED:
             texts = annulled(results.annulled_because)
         case _:
-            return ctx.show_not_found()
+            return await ctx.show_not_found()
     return ctx.show_message(*texts)
 
 

@@ -1,12 +1,13 @@
-"""Warns that a meeting's invited members do not know of a change, or of its deletion."""
+"""Warns that invited members do not know of a meeting's change or deletion, or of an annulment."""
 
 from contextlib import suppress
 from pathlib import Path
 
 from quorate_cli.options.meeting import readable_codes
 from quorate_cli.output import console
-from quorate_client import Client, LocalError
+from quorate_client import Client, LocalError, QuorateError
 from quorate_office.mail import Kind
+from quorate_office.mail.annulment_mail import find_annulled, find_untold_annulment
 from quorate_office.mail.meeting_mail import Untold, find_untold, find_untold_cancellations
 from quorate_office.roll.credentials import CODES_FILE
 from quorate_office.roll.directory import Directory
@@ -28,6 +29,17 @@ def warn_of_untold_cancellation(client: Client, name: str) -> None:
             for untold in find_untold_cancellations(Directory(client, member_list)):
                 if untold.name == name:
                     _warn(untold, Kind.CANCELLATION)
+
+
+def warn_of_untold_annulment(client: Client, name: str) -> None:
+    """Like `warn_of_untold_changes`, after an election was annulled."""
+    if member_list := readable_codes(None):
+        with suppress(QuorateError):
+            directory = Directory(client, member_list)
+            annulled = find_annulled(client, directory.store, name)
+            untold = None if annulled is None else find_untold_annulment(directory, annulled)
+            if untold:
+                _warn(untold, Kind.CANCELLATION)
 
 
 def _warn(untold: Untold, kind: Kind) -> None:

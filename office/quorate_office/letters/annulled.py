@@ -1,0 +1,29 @@
+"""Describes an annulled election for its cancellation."""
+
+from dataclasses import dataclass
+
+from quorate_common.sample_members import is_practice
+from quorate_office.letters.mailing import LetterElection
+from quorate_proto.v1.election_pb2 import Election
+
+
+@dataclass(frozen=True, slots=True)
+class AnnulledElection(LetterElection):
+    """An election whose mail and letters have the officer's `reason`, and no code."""
+
+    reason: str = ""
+
+
+def describe_annulled(election: Election) -> AnnulledElection:
+    """Describe an election that is annulled, whether it is removed or not."""
+    return AnnulledElection(
+        name=election.name,
+        title=election.title,
+        # Its own list of voters may be gone, and may have had members of other groups.
+        groups=tuple(election.groups) if is_practice(election.groups) else (),
+        opens_us=0,
+        ends_us=election.end_time.ToMicroseconds(),
+        weighted=False,
+        has_ended=True,
+        reason=election.annulled_because,
+    )

@@ -1,0 +1,140 @@
+"""Finds an annulled election for its mail, and the invited members who have not been told.
+
+Rule 1. The cancellation is for everybody who has had any mail or a letter about the election.
+Rule 2. An election that was annulled before its first ballot is removed. Its members can be told
+        until its name is used again. From then on, the new invitation tells them.
+"""
+
+import json
+from collections.abc import Collection, Sequence
+
+from quorate_client import Client, NotFound
+from quorate_client.errors import local_error
+from quorate_office.letters.recipients import printed_numbers
+from quorate_office.mail.deliveries import Batch, Kind, State
+from quorate_office.mail.identity import identity_of
+from quorate_office.mail.planning import failed_addresses, stalled_addresses
+from quorate_office.mail.queue import MailQueue
+from quorate_office.mail.untold import Untold
+from quorate_office.roll.directory import Directory
+from quorate_office.store.database import Store
+from quorate_proto.v1.election_pb2 import ELECTION_STATE_ANNULLED, Election
+
+CANCELLATION_LETTERS = "cancelled"
+"""The prefix under which `mail.printed` keeps the readers of printed cancellations."""
+MAX_RECENT = 10
+"""How many of the latest elections with mail or letters `find_untold_removals` looks at."""
+_MAY_HAVE_ARRIVED = frozenset({State.SENT, State.SENDING, State.UNKNOWN})
+_BY_NUMBER = "SELECT login FROM json_each(?) CROSS JOIN members ON number = value"
+_ADDRESSES = """SELECT login, email FROM json_each(?) CROSS JOIN members ON login = value
+    WHERE +list = ? AND voter IS NOT NULL"""
+
+
+def find_annulled(client: Client, store: Store, name: str) -> Election | None:
+    """Return the annulled election of this name, also if it is removed. Raises LocalError."""
+    try:
+        election = client.get_election(name)
+    except NotFound:
+        return find_removed(client, store, name)
+    is_annulled = election.state == ELECTION_STATE_ANNULLED
+    return election if is_annulled and not election.meeting else None
+
+
+def find_removed(client: Client, store: Store, name: str) -> Election | None:
+    """Return a removed election as an annulled one that ended at its removal (rule 2)."""
+    removal = client.get_removal(name)
+    if removal is None or removal.is_meeting:
+        return None
+    identity = removal.identity
+    if not identity:  # a voter had created it, so only its mail knows what it was
+        known = [batch.identity for batch in MailQueue(store).batches(name) if batch.identity]
+        identity = bytes.fromhex(known[-1].partition(" ")[0]) if known else b""
+    return Election(
+        name=name,
+        title=removal.title,
+        groups=removal.groups,
+        state=ELECTION_STATE_ANNULLED,
+        annulled_because=removal.annulled_because,
+        definition_hash=identity,
+        end_time=removal.remove_time,
+    )
+
+
+def require_invited(store: Store, election: Election) -> frozenset[str]:
+    """Return the login ids that the cancellation is for (rule 1). Raises LocalError if none."""
+    invited = _invited(store, election)
+    if not invited:
+        problem = f"nobody has had a mail or a letter about {election.name}, so nobody is told"
+        raise local_error(problem, code="mail-nobody-invited", name=election.name)
+    return invited
+
+
+def find_untold_annulment(directory: Directory, election: Election) -> Untold | None:
+    """Return who has not been told that an election is annulled, if anybody."""
+    store = directory.store
+    queue = MailQueue(store)
+    batches = _batches(store, election)
+    occasion = f"{identity_of(election)} {election.end_time.ToMicroseconds()}"
+    cancellations = [
+        batch for batch in batches if batch.kind == Kind.CANCELLATION and batch.identity == occasion
+    ]
+    printed = printed_numbers(store, election.name, identity_of(election), CANCELLATION_LETTERS)
+    informed = _reached(queue, cancellations) | _logins(store, printed)
+    waiting = sorted(_invited(store, election) - informed)
+    addresses = store.query(_ADDRESSES, (json.dumps(waiting), directory.list))
+    if not addresses:
+        return None
+    troubled = queue.troubled_deliveries([batch.id for batch in batches])
+    missed = failed_addresses(troubled).keys() | stalled_addresses(troubled)
+    by_mail = sum(1 for login, email in addresses if email and (login, email) not in missed)
+    title = election.title or election.name
+    return Untold(election.name, title, by_mail, len(addresses) - by_mail, was_mailed=bool(batches))
+
+
+def find_untold_removal(directory: Directory, name: str) -> Untold | None:
+    """Like `find_untold_annulment`, for the name of a removed election."""
+    removed = find_removed(directory.client, directory.store, name)
+    return None if removed is None else find_untold_annulment(directory, removed)
+
+
+def find_untold_removals(directory: Directory, existing: Collection[str] = ()) -> list[Untold]:
+    """Return the recently removed elections whose members have not been told.
+
+    `existing` has names that are known to be in use. They cost no call to the cluster.
+    """
+    untold_removals: list[Untold] = []
+    for name in _recent_names(directory.store):
+        untold = None if name in existing else find_untold_removal(directory, name)
+        if untold is not None:
+            untold_removals.append(untold)
+    return untold_removals
+
+
+def _recent_names(store: Store) -> list[str]:
+    mailed = "SELECT election FROM mail_batches GROUP BY election ORDER BY max(id) DESC LIMIT ?"
+    printed = "SELECT election FROM mail_words WHERE kind = 'printed-0' LIMIT ?"
+    rows = store.query(mailed, (MAX_RECENT,)) + store.query(printed, (MAX_RECENT,))
+    return list(dict.fromkeys(name for (name,) in rows))
+
+
+def _batches(store: Store, election: Election) -> list[Batch]:
+    identity = identity_of(election)
+    return [batch for batch in MailQueue(store).batches(election.name) if batch.is_about(identity)]
+
+
+def _invited(store: Store, election: Election) -> frozenset[str]:
+    earlier = [batch for batch in _batches(store, election) if batch.kind != Kind.CANCELLATION]
+    printed = printed_numbers(store, election.name, identity_of(election))
+    return _reached(MailQueue(store), earlier) | _logins(store, printed)
+
+
+def _reached(queue: MailQueue, batches: Sequence[Batch]) -> frozenset[str]:
+    logins: set[str] = set()
+    for batch in batches:
+        deliveries = queue.deliveries(batch.id)
+        logins.update(mail.voter for mail in deliveries if mail.state in _MAY_HAVE_ARRIVED)
+    return frozenset(logins)
+
+
+def _logins(store: Store, numbers: Collection[int]) -> frozenset[str]:
+    return frozenset(login for (login,) in store.query(_BY_NUMBER, (json.dumps(list(numbers)),)))

@@ -1,0 +1,54 @@
+"""The rules by which a run-off is recognised."""
+
+from dataclasses import replace
+
+import pytest
+
+from quorate_counting.questions import Question
+from quorate_counting.rounds import MAX_GAP_US, RoundFacts, ballot_digest, is_runoff
+from quorate_office.i18n import LANGUAGES
+from quorate_office.letters.wording import Wording
+
+CHAIR = Question("1", "Who shall chair?", ("Ann", "Ben", "Cyn"), "plurality")
+TWO = replace(CHAIR, choices=("Ann", "Ben"))
+
+
+def election(name, question, title="Other", group="members", announced_us=100) -> RoundFacts:
+    ballot = ballot_digest([group], [question])
+    return RoundFacts(name, title, ballot, announced_us, announced_us + 99, [group], [question])
+
+
+FIRST = election("board", CHAIR, "Board", announced_us=1)
+
+
+def test_runoff_is_recognised_under_any_name_and_in_any_order_of_candidates():
+    reordered = replace(TWO, id="chair", choices=("Ben", "Ann"))
+    assert is_runoff(election("second", reordered), FIRST, [TWO])
+
+
+@pytest.mark.parametrize(
+    "unrelated",
+    [
+        election("board-runoff", replace(TWO, text="Who shall cook?")),
+        election("board-runoff", replace(TWO, choices=("Dan", "Eve"))),
+        election("board-runoff", TWO, group="youth"),
+        election("board-runoff", TWO, announced_us=99),
+        election("board-runoff", TWO, announced_us=101 + MAX_GAP_US),
+    ],
+)
+def test_suggested_name_does_not_make_another_election_the_runoff(unrelated):
+    assert not is_runoff(unrelated, FIRST, [TWO])
+
+
+def test_edited_runoff_needs_the_suggested_name_or_title():
+    edited = replace(TWO, text="Second round: Who shall chair?", choices=("Ann", "Cyn"))
+    assert is_runoff(election("board-runoff", edited), FIRST, [TWO])
+    assert not is_runoff(election("second", edited), FIRST, [TWO])
+
+
+@pytest.mark.parametrize("language", LANGUAGES)
+def test_tied_poll_has_a_runoff_under_the_suggested_title_but_not_its_own(language):
+    tied = election("board", TWO, "Board", announced_us=1)
+    title = Wording(language).plain("runoff.title", title="Board")
+    assert is_runoff(election("second", TWO, title), tied, [TWO])
+    assert not is_runoff(election("second", TWO, "Board"), tied, [TWO])
