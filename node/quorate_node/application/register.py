@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Container, Sequence
+from datetime import UTC, datetime, timedelta
 from functools import partial
 
 from quorate_node.errors import invalid_field
@@ -47,7 +48,7 @@ def check_request(request: pb.ListDecisionsRequest) -> None:
 
 def list_decisions(state: Elections, request: pb.ListDecisionsRequest) -> pb.ListDecisionsResponse:
     """Return a page of the decisions that match, the latest first."""
-    decisions = state.register.numbered(request.utc_offset_s)
+    decisions = state.register.numbered(request.utc_offset_s, _year_of)
     if name := request.name:
         decisions = [decision for decision in decisions if decision.name == name]
     if year := request.year:
@@ -71,6 +72,10 @@ def list_decisions(state: Elections, request: pb.ListDecisionsRequest) -> pb.Lis
     return pb.ListDecisionsResponse(
         decisions=page, count=len(decisions), years=state.register.years
     )
+
+
+def _year_of(time_us: int) -> int:
+    return (datetime.fromtimestamp(0, UTC) + timedelta(microseconds=time_us)).year
 
 
 def _search(

@@ -12,14 +12,11 @@ Rule 2: all of it follows from the elections and the audit log, and no snapshot 
 import unicodedata
 from collections import Counter
 from collections.abc import Callable, Container, Sequence
-from datetime import datetime, timedelta
 from typing import NamedTuple
 
 from quorate_counting.definition import Definition
 from quorate_replication.state.audit_log import AuditLog
-from quorate_replication.state.election import Election
-
-_EPOCH = datetime(1970, 1, 1)  # noqa: DTZ001 - the reader's offset is added to it
+from quorate_replication.state.election import SECOND_US, Election
 
 
 class Decision(NamedTuple):
@@ -67,8 +64,11 @@ class Register:
         self._past.update(ended)
         return self._past
 
-    def numbered(self, offset_s: int) -> Sequence[Decision]:
-        """Return all decisions, oldest first. Years begin `offset_s` earlier than in UTC."""
+    def numbered(self, offset_s: int, year_of: Callable[[int], int]) -> Sequence[Decision]:
+        """Return all decisions, oldest first. Years begin `offset_s` earlier than in UTC.
+
+        `year_of` takes microseconds since 1970. The state imports no calendar, which has a clock.
+        """
         self._sort_new()
         if offset_s != self._offset_s:
             self._offset_s = offset_s
@@ -76,7 +76,7 @@ class Register:
             self._count_by_year.clear()
 
         for announced, announced_us in self._sorted[len(self._numbered) :]:
-            year = (_EPOCH + timedelta(seconds=offset_s, microseconds=announced_us)).year
+            year = year_of(announced_us + offset_s * SECOND_US)
             self._count_by_year[year] += 1
             number = self._count_by_year[year]
             self._numbered.append(Decision(announced.name, year, number, announced.text))
