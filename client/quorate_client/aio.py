@@ -18,7 +18,6 @@ from quorate_client.api.erasure import ErasureApi
 from quorate_client.api.follow_ups import FollowUpApi
 from quorate_client.api.meetings import MeetingsApi
 from quorate_client.api.paper import PaperApi
-from quorate_client.api.register import RegisterApi
 from quorate_client.api.roll import RollApi
 from quorate_client.api.status import StatusApi
 from quorate_client.api.store import StoreApi
@@ -53,7 +52,6 @@ class AsyncClient(
     RelayApi,
     StoreApi,
     AuditLogApi,
-    RegisterApi,
     RollApi,
     AdminApi,
     # Operators
