@@ -9,8 +9,6 @@ from quorate_web.desk.hosted.roles import allows
 from support.nodes.cluster import LocalCluster
 from support.pages.counting_desk import HostedOffice, words_in
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
-
 TEXT = "The seller has <withdrawn> the boat."
 
 
@@ -31,6 +29,9 @@ def mail_occasion(office):
     return find_subject(office.client, "boat", Kind.RESULTS, "en").occasion(Kind.RESULTS)
 
 
+@pytest.mark.cluster
+@pytest.mark.long
+@pytest.mark.extended
 def test_remark_at_a_hosted_desk_names_its_officer_and_allows_another_mail(office):
     office.import_list("Ann,ann@example.org,members,", "Benedict,ben@example.org,members,")
     office.announce("boat", "members")

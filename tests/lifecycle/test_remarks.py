@@ -17,6 +17,7 @@ STORIES = {
         _SECRET,
         Step("add_remarks", seed=1, mishap="none"),
         Step("wind_up", seed=1, mishap="none"),
+        Step("confirm", seed=1, mishap="none"),
         Step("add_remarks", seed=2, mishap="repeated"),
     ],
     "remarks survive a kill, a deletion and a restore": [
@@ -24,6 +25,7 @@ STORIES = {
         _PLAIN,
         _SECRET,
         Step("wind_up", seed=1, mishap="none"),
+        Step("confirm", seed=1, mishap="none"),
         Step("add_remarks", seed=3, mishap="killed"),
         Step("delete", seed=1, mishap="none"),
         Step("back_up", seed=1, mishap="none"),

@@ -1,7 +1,7 @@
 """An officer who drafts, announces, extends, closes and annuls elections of several questions.
 
 Half of them have a motion with a quorum. Candidates withdraw, and the chair decides ties.
-Write-ins are reviewed, and each result gets a remark.
+Write-ins are reviewed, and those results get a remark.
 
 After the end, nodes report what they have counted. Every reader of a closed election must
 have read the same as everybody else, so nobody's count ever differs.
@@ -85,7 +85,7 @@ class SimOfficer:
                 continue
             self._notify(name, end_us, commands.vote_by_bylaws if with_bylaws else commands.vote)
             await asyncio.sleep(rng.uniform(0.5, 3.0))
-            await self._finish(name, end_us)
+            await self._finish(name, end_us, with_remark=with_bylaws)
 
     async def _announce(self, name: str, definition: Definition) -> bool:
         drafting = draft(definition, name, act_id=self._id())
@@ -95,7 +95,7 @@ class SimOfficer:
         outcome = await self._done(announcing, facts.created(name, announcing.act.id))
         return outcome is not None
 
-    async def _finish(self, name: str, end_us: int) -> None:
+    async def _finish(self, name: str, end_us: int, *, with_remark: bool) -> None:
         """Extend it, close it, annul it, or let it end; then count it."""
         how = self._rng.random()
         if self._rng.random() < 0.5:
@@ -121,7 +121,8 @@ class SimOfficer:
             await self._decide(name, first.get("decision") == "tied")
             if "write_ins" in last:
                 await self._review(name, last)
-            await self._remark(name)
+            if with_remark:
+                await self._remark(name)
 
     async def _remark(self, name: str) -> None:
         """Add a remark to a result that is counted, and so published."""
