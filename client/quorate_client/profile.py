@@ -83,6 +83,12 @@ class Profile:
         pems = [pem for pem in (self.ca, self.former_cas) if pem]
         return b"\n".join(pems)
 
+    def has_officer_key(self) -> bool:
+        """Return whether it can act as an officer. In a lab cluster, everybody can."""
+        # A voter's copy of the profile may name key files that the voter does not have.
+        key_files = (officer.key for officer in self.officers.values())
+        return self.lab or any(os.access(file, os.R_OK) for file in key_files)
+
     @classmethod
     def load(cls, folder: str | os.PathLike[str]) -> "Profile":
         """Read `cluster.toml` from a folder, or a `.toml` file itself. Raises LocalError."""

@@ -47,6 +47,7 @@ class DataFormat(enum.IntEnum):
     V9 = 9
     """Write-ins for cumulative votes or without a candidate, and sealed definitions of version 6.
 
+    Named voters, roll calls outside meetings, and closing when all have voted.
     Its snapshots have version 9.
     """
 

@@ -1,7 +1,8 @@
 """Warns of the limits that an election will hit, while it can still be changed."""
 
 import time
-from collections.abc import Iterator
+from collections import Counter
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
 
@@ -9,16 +10,18 @@ from quorate_client import Client, LocalError
 from quorate_common.messages import Message
 from quorate_common.sample_members import is_practice
 from quorate_counting.definition import Definition
+from quorate_counting.pitfalls import find_pitfalls
 from quorate_office.letters.mailing import under_way
 from quorate_office.mail.queue import MailQueue
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import codes_in
-from quorate_office.roll.directory import Directory
+from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.unfinished_import import import_warnings
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.store.locks import is_shared
 from quorate_proto.signing.electorate import MAX_ENTRIES
+from quorate_record.anonymity import ordinary_weights_warning
 from quorate_record.formats import definition as sealed
 from quorate_record.offline_votes import MAX_MARKS
 from quorate_record.trustees.relay import MAX_OPENING_BYTES
@@ -27,10 +30,15 @@ _PAGE_SIZE = 1000
 
 
 def capacity_warnings(
-    client: Client, folder: Path, definition: Definition, *, is_sealed: bool = False
+    client: Client,
+    folder: Path,
+    definition: Definition,
+    *,
+    is_sealed: bool = False,
+    voters: Sequence[Member] = (),
 ) -> list[Message]:
-    """Return the warnings for an election that is not announced yet."""
-    warnings = list[Message]()
+    """Return the warnings for an election that is not announced yet. `voters` are named ones."""
+    warnings = _named_voter_warnings(definition, voters)
     with suppress(LocalError):  # a damaged folder is reported where it is needed
         if is_practice(definition.groups):
             return []
@@ -40,6 +48,9 @@ def capacity_warnings(
         warnings += import_warnings(codes)
         directory = Directory(client, codes)
         counts = directory.counts(definition.groups)
+        if definition.named_voters:
+            without_email = sum(not member.email for member in voters)
+            counts = counts._replace(total=len(voters), without_email=without_email)
         with_email = counts.total - counts.without_email
         if definition.has_electorate(sealed=is_sealed):
             warnings += _entry_warnings(client, counts.total, directory.counts().total)
@@ -53,6 +64,24 @@ def capacity_warnings(
                 due = sum(_outstanding_mails(client, directory, queue))
                 room = queue.room(mails + due, account.daily_limit) - due
             warnings += _store_warnings(mails, max(room, 0))
+    return warnings
+
+
+def _named_voter_warnings(definition: Definition, voters: Sequence[Member]) -> list[Message]:
+    """Return the warnings that the nodes cannot give, since they do not know a draft's voters."""
+    if not voters:
+        return []
+    weights = Counter(member.weight for member in voters)
+    known_to_nodes = {pitfall.text for pitfall in find_pitfalls(definition, {})}
+    warnings = [
+        Message(pitfall.text, pitfall.code, **pitfall.params)
+        for pitfall in find_pitfalls(definition, weights)
+        if pitfall.text not in known_to_nodes
+    ]
+    if definition.counts_by_weight and not definition.roll_call:
+        rare_weights = ordinary_weights_warning(weights, definition.weight_unit)
+        if rare_weights:
+            warnings.append(rare_weights)
     return warnings
 
 

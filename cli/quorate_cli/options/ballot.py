@@ -287,7 +287,8 @@ def _introduce(details: ElectionDetails, *, repeated: bool) -> None:
         f"{definition.title}, open until {format_time(election.end_time.ToDatetime(UTC))}"
     )
     if definition.revote:
-        console.print_note("You may vote again until then: your last ballot counts.")
+        until = "until voting closes" if definition.close_when_all_voted else "until then"
+        console.print_note(f"You may vote again {until}: your last ballot counts.")
 
 
 def _warn_of_rare_weight(definition: Definition) -> None:

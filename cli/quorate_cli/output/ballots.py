@@ -103,13 +103,17 @@ def heading(election: SealedElection) -> Iterator[str]:
 
 
 def notice_lines(details: ElectionDetails) -> Iterator[str]:
-    """Yield the officers' notices on a ballot, and whether they see who has voted."""
+    """Yield the officers' notices on a ballot, what they see of a vote, and an early close."""
     for notice in details.election.corrections.notices:
         yield f"Notice from the officers: {' '.join(notice.text.split())}"
-    if details.definition.roll_call:
+    if details.definition.roll_call and details.election.meeting:
         yield "This is a roll call: your name and your answer go into the minutes."
+    elif details.definition.roll_call:
+        yield "This is a roll call: your name stands beside your vote."
     elif details.definition.officers_see_voters:
         yield "The officers can see whether you have voted."
+    if details.definition.close_when_all_voted:
+        yield "Voting closes sooner if everybody has voted."
 
 
 def introduction(definition: Definition, weight: int, file: Path) -> Iterator[str]:

@@ -35,7 +35,8 @@ _RULES = {
     "revote": "voters may vote again, and their last ballot counts",
     "weighted": "a ballot counts as often as its voter's weight says",
     "export": "the ballots may be published, without names",
-    "roll_call": "it is a roll call: the minutes say who voted how",
+    "roll_call": "it is a roll call: each name stands beside its vote",
+    "close_when_all_voted": "it closes as soon as everybody has voted",
     "by_hands": "it was a show of hands",
 }
 _CODES = {
@@ -55,18 +56,34 @@ _QUORUM_NOUNS = {
 """For each thing that a quorum can count: the noun for its heads, and that for its weight."""
 
 
-def definition_lines(definition: Definition) -> Iterator[str]:
-    """Yield the lines that describe a plain definition, without the election's name."""
+def describe_named_voter(display_name: str, login_id: str) -> str:
+    """Return a voter's name, with the login id if that differs, as it does for a namesake."""
+    if display_name in {"", login_id}:
+        return login_id
+    return f"{display_name} (login id {login_id})"
+
+
+def definition_lines(definition: Definition, voters: Sequence[str] = ()) -> Iterator[str]:
+    """Yield the lines that describe a plain definition and its named voters, without its name."""
     opens = "as soon as it is announced"
     if definition.opens_us:
         opens = format_time(from_microseconds(definition.opens_us))
     yield definition.title
-    yield f"  for      {', '.join(definition.groups)}"
+    if definition.named_voters:
+        yield f"  for      {_describe_named(definition)}: {len(voters):,}"
+        for voter in voters:
+            yield f"           {voter}"
+    else:
+        yield f"  for      {', '.join(definition.groups)}"
     yield f"  opens    {opens}"
     yield f"  ends     {format_time(from_microseconds(definition.ends_us))}"
     for rule in rule_lines(definition):
         yield f"  note     {rule}"
     yield from ballot_lines(definition)
+
+
+def _describe_named(definition: Definition) -> str:
+    return "named members" if definition.counts_by_weight else "named members, with one vote each"
 
 
 def rule_lines(definition: Definition, *, is_public: bool = False) -> Iterator[str]:
@@ -348,6 +365,8 @@ def summary_json(election: Election) -> dict[str, object]:
     }
     if election.HasField("paper"):
         document["paper"] = _paper_json(election)
+    if election.close_when_all_voted:
+        document["all_voted"] = election.all_voted
     return document
 
 
@@ -414,8 +433,10 @@ def turnout_json(election: Election) -> Mapping[str, int] | None:
     return {name: getattr(election.turnout, name) for name in names}
 
 
-def election_rows(details: ElectionDetails) -> Iterator[tuple[str, str]]:
-    """Yield the label and value of each row above the questions."""
+def election_rows(
+    details: ElectionDetails, voters: Sequence[str] = ()
+) -> Iterator[tuple[str, str]]:
+    """Yield the label and value of each row above the questions. `voters` are named ones."""
     election = details.election
     definition = details.definition
     yield "election", election.name
@@ -435,12 +456,20 @@ def election_rows(details: ElectionDetails) -> Iterator[tuple[str, str]]:
         yield "withdrawn", line
     if election.creator:
         yield "creator", election.creator
-    for group in election.groups:
-        yield "group", group
+    yield from _voter_rows(details, voters)
     yield from _correction_rows(election, definition.weight_unit)
     rules = rule_lines(definition, is_public=not election.members_only)
     for note in (*rules, *election.warnings):
         yield "note", note
+
+
+def _voter_rows(details: ElectionDetails, voters: Sequence[str]) -> Iterator[tuple[str, str]]:
+    for group in details.election.groups:
+        yield "group", group
+    if details.election.named_voters:
+        yield "for", _describe_named(details.definition)
+    for voter in voters:
+        yield "voter", voter
 
 
 def _time_rows(election: Election, clock: datetime | None) -> Iterator[tuple[str, str]]:
@@ -448,7 +477,9 @@ def _time_rows(election: Election, clock: datetime | None) -> Iterator[tuple[str
         opens = election.open_time.ToDatetime(UTC)
         yield "opens", format_time(opens) + _countdown(clock, opens)
     ends = end_of(election)
-    if clock is not None and has_ended_early(election, clock):
+    if election.all_voted:
+        yield "end", f"{format_time(ends)}, when everybody had voted"
+    elif clock is not None and has_ended_early(election, clock):
         yield "end", f"{format_time(ends)}, but a wrong clock has ended it early"
     else:
         yield "end", format_time(ends) + _countdown(clock, ends)

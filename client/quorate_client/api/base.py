@@ -348,9 +348,7 @@ class ClientBase:
 
     def _is_reading_officer(self) -> bool:
         """Return whether queries may use an officer's certificate to read members-only data."""
-        # A voter's copy of the profile may name key files that the voter does not have.
-        key_files = (officer.key for officer in self._profile.officers.values())
-        has_key = self._profile.lab or any(os.access(file, os.R_OK) for file in key_files)
+        has_key = self._profile.has_officer_key()
         return self.reads_as_officer and given_read_token() is None and has_key
 
     def _listing_route(self) -> tuple[Route, bool]:

@@ -15,7 +15,7 @@ _CLOCK_TOLERANCE = timedelta(seconds=10)
 
 def has_ended_early(election: Election, now: datetime) -> bool:
     """Return whether an election is closed although its end time has not come."""
-    if election.state not in _ENDED_STATES:
+    if election.state not in _ENDED_STATES or election.all_voted:
         return False
     return election.end_time.ToDatetime(UTC) - now > _CLOCK_TOLERANCE
 

@@ -67,6 +67,7 @@ def write_json(publication: Publication) -> bytes:
 
     `corrections` is present if officers have changed anything since the announcement. `paper` is
     present if the election allowed paper, and `weight_unit` if its whole weights stand for shares.
+    `all_voted` is present if the election was to close when all had voted, and says whether it did.
     """
     document: dict[str, object] = {"election": publication.name, "outcome": "AVAILABLE"}
     has_doubts = any(result.withheld or result.papers for result in publication.results)
@@ -98,17 +99,23 @@ def write_json(publication: Publication) -> bytes:
         document["write_ins"] = _write_ins_json(publication)
     if unit := publication.definition.weight_unit:
         document["weight_unit"] = unit
-    if paper := publication.paper:
-        numbers = asdict(paper) | {"missing": paper.missing}
-        if not paper.uncounted:
-            del numbers["uncounted"]
-        document["paper"] = numbers
+    if publication.paper:
+        document["paper"] = _paper_json(publication.paper)
+    if publication.definition.close_when_all_voted:
+        document["all_voted"] = publication.all_voted
     if publication.corrections:
         document["corrections"] = corrections_json(publication)
     if publication.about_sealed:
         fingerprint_note, *other_notes = publication.about_sealed
         document["about_sealed"] = [_reword_for_programs(fingerprint_note), *other_notes]
     return (json.dumps(document, indent=2) + "\n").encode()
+
+
+def _paper_json(paper: PaperCount) -> dict[str, object]:
+    numbers = asdict(paper) | {"missing": paper.missing}
+    if not paper.uncounted:
+        del numbers["uncounted"]
+    return numbers
 
 
 def _write_ins_json(publication: Publication) -> dict[str, object]:

@@ -74,6 +74,9 @@ _LOST = {
         "the results of open decisions may not be mailed by themselves; send them from their pages",
         code="lost-automatic-mail",
     ),
+    "draft_voters": Message(
+        "the named voters of drafts may be missing; check your drafts", code="lost-draft-voters"
+    ),
     "mail_password": Message(
         "the mail password or Microsoft sign-in, and the settings for alerts, may be missing; "
         "enter them again",

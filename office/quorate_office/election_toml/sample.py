@@ -8,7 +8,7 @@ _EXAMPLE = """\
 
 name = "board"                         # what people type: quorate vote board
 title = "Board of the sailing club"
-groups = ["members"]                   # the groups on the roll that may vote
+groups = ["members"]                   # the groups that may vote; or name members: voters = [...]
 # opens = {opens}    # without it: as soon as it is announced
 ends = {ends}       # can be postponed, but not brought forward
 

@@ -4,11 +4,12 @@ Each of them implies an electorate with its own codes. The first two also imply 
 read the election. A file may state `codes` and `audience` otherwise.
 """
 
-from typing import cast
+from dataclasses import replace
+from typing import Any, cast
 
 from quorate_client import LoginId
 from quorate_common.messages import Message
-from quorate_counting.definition import ELECTION_CODES, MEMBERS
+from quorate_counting.definition import ELECTION_CODES, MEMBERS, Definition
 from quorate_office.election_toml.errors import ElectionFileError, Table
 from quorate_proto.signing.confusables import name_key
 
@@ -43,6 +44,16 @@ def implied_fields(table: Table, *, is_sealed: bool) -> Table:
     if "voters" in settings or "roll_call" in settings:
         fields["audience"] = MEMBERS
     return fields
+
+
+def with_implied_settings(definition: Definition) -> Definition:
+    """Return a definition with the codes and the audience that a file's would have."""
+    settings: Table = {
+        "voters": definition.named_voters,
+        "roll_call": definition.roll_call,
+        "close_when_all_voted": definition.close_when_all_voted,
+    }
+    return replace(definition, **cast("dict[str, Any]", implied_fields(settings, is_sealed=False)))
 
 
 def read_voters(table: Table) -> tuple[str | LoginId, ...]:

@@ -30,6 +30,7 @@ from quorate_office.roll.electorates.announced import Electorate, Replaced, open
 from quorate_office.roll.electorates.upkeep import Renewal, Renewals, replacing_codes
 from quorate_office.roll.electorates.writing import no_more_latecomers, refusal, voting_is_over
 from quorate_office.roll.matching import leaves_address
+from quorate_office.roll.plan import DEFAULT_GROUP
 from quorate_office.roll.shares.reading import MAX_WEIGHT
 from quorate_proto.signing.confusables import name_key, tidy
 from quorate_proto.signing.electorate import MAX_NOTICE_BYTES, OWN_KEYS
@@ -146,6 +147,8 @@ def _add_member(electorate: Electorate, name: str, new: NewMember) -> Member:
     client = electorate.client
     codes = electorate.codes
     groups = electorate.rules.groups
+    if electorate.rules.is_named:  # the new member still needs a group on the member list
+        groups = Directory(client, codes).counts().real_groups or [DEFAULT_GROUP]
     for person in Directory(client, codes).similar(name, new.email, new.member_number):
         is_same_person = (
             name_key(person.display_name) == name_key(name)

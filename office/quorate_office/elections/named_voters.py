@@ -34,7 +34,7 @@ def resolve(client: Client, codes: CodeList | None, names: Sequence[str | LoginI
         if member.login_id in members:
             raise local_error(
                 f"{quoted(member.display_name)} is among the voters twice; name each member once",
-                code="voter-twice",
+                code="named-voter-twice",
                 name=member.display_name,
             )
         members[member.login_id] = member
@@ -60,8 +60,9 @@ def _find(directory: Directory, name: str | LoginId) -> Member:
         listed = " or ".join(_exact_form(member) for member in matches[:_MAX_SUGGESTED])
         raise local_error(
             f"the voter {quoted(text)} fits several members; write {listed}",
-            code="voter-ambiguous",
+            code="named-voter-ambiguous",
             name=text,
+            listed=listed,
         )
     return matches[0]
 
@@ -74,15 +75,23 @@ def _exact_form(member: Member) -> str:
 
 
 def _unknown(directory: Directory, text: str) -> LocalError:
-    problem = f"the voter {quoted(text)} is not on the member list"
     similar = directory.search(text, limit=_MAX_SUGGESTED).members
     if not similar:
         similar, _ = directory.near(text, limit=_MAX_SUGGESTED)
-    if similar:
-        suggestions = [quoted(member.display_name) for member in similar[:_MAX_SUGGESTED]]
-        problem += f" (perhaps {' or '.join(suggestions)})"
-    advice = "correct the name, or add the member first"
-    return local_error(f"{problem}; {advice}", code="voter-unknown", name=text)
+    if not similar:
+        return local_error(
+            f"the voter {quoted(text)} is not on the member list; correct the name, or add the "
+            "member first",
+            code="named-voter-unknown",
+            name=text,
+        )
+    names = ", ".join(quoted(member.display_name) for member in similar[:_MAX_SUGGESTED])
+    return local_error(
+        f"the voter {quoted(text)} is not on the member list; perhaps you mean {names}",
+        code="named-voter-misspelled",
+        name=text,
+        names=names,
+    )
 
 
 def _by_name(members: Collection[Member]) -> list[Member]:

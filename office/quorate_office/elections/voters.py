@@ -108,8 +108,10 @@ def _join_electorate(
         display_name = entries[login].display_name or login
         people[login] = Person(login, display_name, email="", is_member=False)
 
-    groups = electorate.rules.groups
-    in_groups = {member.login_id for member in members if member.group in groups}
+    rules = electorate.rules
+    in_groups = {member.login_id for member in members if rules.allows_group(member.group)}
+    if rules.is_named and logins is None:  # anybody can be added, but only a search offers that
+        in_groups = set[str]()
     voted_online = electorate.voted()
     marked_numbers = _marked_for_paper(electorate)
 

@@ -63,7 +63,7 @@ class LetterElection:
     Attributes:
         name: its name in the cluster.
         title: the title that members see.
-        groups: the groups that may vote. Empty is everybody.
+        groups: the groups that may vote. Empty is everybody, unless it has an electorate.
         opens_us: when voting or the meeting begins. 0 if it opens when announced.
         ends_us: when voting ends. 0 for a meeting.
         weighted: whether an election's ballots count by weight.
@@ -82,6 +82,7 @@ class LetterElection:
         withdrawn: the names of the candidates who have withdrawn.
         revote: whether voters may vote again.
         has_ended: it is a meeting that has ended or is deleted, so its members no longer change.
+        roll_call: it is an election in which each name stands beside its vote.
     """
 
     name: str
@@ -105,6 +106,7 @@ class LetterElection:
     withdrawn: tuple[str, ...] = ()
     revote: bool = False
     has_ended: bool = False
+    roll_call: bool = False
 
     @classmethod
     def of_meeting(cls, name: str, terms: MeetingTerms) -> "LetterElection":
@@ -148,6 +150,7 @@ class LetterElection:
             opens_us=definition.opens_us,
             ends_us=ends_us or definition.ends_us,
             weighted=any(definition.is_weighted(question) for question in definition.questions),
+            roll_call=definition.roll_call,
         )
         has_electorate = definition.has_electorate(sealed=False)
         return election._with_access(definition, has_electorate=has_electorate)

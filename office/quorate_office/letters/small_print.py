@@ -79,7 +79,9 @@ def _election_paragraphs(wording: Wording, ballot: LetterElection) -> Iterator[P
         yield from _sealed_paragraphs(wording, ballot.sealed)
         return
     yield Paragraph(wording("page.title"), wording("page.plain"))
-    if ballot.weighted:
+    if ballot.roll_call:
+        yield Paragraph(wording("roll_call.title"), wording("roll_call.election"))
+    elif ballot.weighted:
         key = "weight.shares" if ballot.weight_unit else "weight.plain"
         yield Paragraph(wording("weight.title"), wording(key))
 

@@ -338,6 +338,10 @@ TEXTS: Mapping[str, str] = {
         "In a roll call, your name and your answer go into the minutes. Its ballot says so before "
         "you vote."
     ),
+    "roll_call.election": (
+        "Your name stands beside your vote. When voting has closed, the officers see who voted how "
+        "and who did not vote. The certificate and the mail with the result list these names."
+    ),
     "paper.title": "Paper ballots.",
     "paper.text": (
         "Once an officer has noted that you vote on paper, you cannot vote online. If the page "

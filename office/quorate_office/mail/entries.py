@@ -154,6 +154,9 @@ class _ElectorateBook(AddressBook):
         return lacking | _not_in_electorate(excluded)
 
     def without_code(self, excluded: Collection[str]) -> Mapping[str, Sequence[str]]:
+        if self._electorate.rules.is_named and not self._is_derived:
+            self.letters()  # the roll's book would look at all groups
+            return self.skipped(excluded)
         by_reason = {} if self._is_derived else super().without_code(excluded)
         # The roll's book lists `excluded` as added too late. Here they have another reason.
         others = {

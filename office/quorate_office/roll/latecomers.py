@@ -59,6 +59,8 @@ def kept_ballots(client: Client, login: str, *, group: str | None = None) -> lis
         for election in client.list_elections(page_size=_PAGE_SIZE, past_decisions=False):
             if election.state not in CURRENT_STATES or election.meeting or group in election.groups:
                 continue
+            if group and election.named_voters:  # it is not another group's election
+                continue
             if _has_ballot(client, election, login, voter, counts_cast=bool(group)):
                 elections.append(election)
     return elections

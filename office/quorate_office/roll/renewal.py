@@ -40,7 +40,8 @@ def check_renewal(client: Client, election: str, groups: Collection[str]) -> Non
         if is_other and not set(meeting.groups).isdisjoint(groups):
             raise _in_the_way(meeting.name)
     for other in client.list_elections(page_size=_PAGE_SIZE, past_decisions=False):
-        if other.state not in CURRENT_STATES or set(other.groups).isdisjoint(groups):
+        may_share_voters = other.named_voters or not set(other.groups).isdisjoint(groups)
+        if other.state not in CURRENT_STATES or not may_share_voters:
             continue
         if other.name in unaffected or other.meeting in unaffected:
             continue

@@ -241,7 +241,9 @@ class OfficeServiceServicer:
         That needs data format 5. It is 3, and needs data format 6, if there is any of ["audience": "members"],
         ["codes": "election" or "lasting"], ["latecomers": a number] and ["officers_see_voters": true].
         The same holds for ["paper": seconds], ["weight_unit"], a question with "heads_majority", and in a meeting's
-        vote ["by_hands": true] and ["roll_call": true].
+        vote ["by_hands": true] and ["roll_call": true]. An election with "codes" can have "roll_call" from data format
+        9 on. Then it can also have ["named_voters": true], with empty "groups", and without "paper"
+        ["close_when_all_voted": true]. Either of those two makes "version" 5.
         Questions are as docs/reference/counting-methods.md has them:
         {"choices", "id", "max", "method", "min", "text", ...}.
 

@@ -1,6 +1,7 @@
 """Elections with one question: `quorate election create`, and `creators`, who may use it."""
 
 from datetime import UTC, datetime
+from pathlib import Path
 from typing import Annotated
 
 import typer
@@ -12,6 +13,7 @@ from quorate_cli.options.actions import (
     require_done,
     retry_hint,
 )
+from quorate_cli.options.codes import CodesOption, load_codes, warn_if_empty
 from quorate_cli.options.common import (
     EndOption,
     ForOption,
@@ -52,7 +54,9 @@ from quorate_client import (
 from quorate_counting.definition import Definition
 from quorate_counting.pitfalls import find_pitfalls
 from quorate_counting.questions import Question
+from quorate_office.election_toml.voters import with_implied_settings
 from quorate_office.elections import drafting
+from quorate_office.roll.credentials import CodeList
 
 
 @with_settings
@@ -61,14 +65,14 @@ def create(  # noqa: PLR0913 - an election has that many properties
     *,
     name: NameArgument,
     group: Annotated[
-        list[str],
+        list[str] | None,
         typer.Option(
             "--group",
             metavar="GROUP",
-            help="A group whose members may vote. Repeatable.",
+            help="A group whose members may vote. Repeatable. Required without --member.",
             callback=check_names,
         ),
-    ],
+    ] = None,
     choice: Annotated[
         list[str],
         typer.Option(
@@ -78,6 +82,23 @@ def create(  # noqa: PLR0913 - an election has that many properties
             callback=check_names,
         ),
     ],
+    member: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--member",
+            metavar="NAME",
+            help="In place of --group: a member who may vote, by name, address or member number. "
+            "Repeatable.",
+            callback=check_names,
+        ),
+    ] = None,
+    roll_call: Annotated[
+        bool, typer.Option("--roll-call", help="Keep each voter's name beside their vote.")
+    ] = False,
+    close_when_all_voted: Annotated[
+        bool, typer.Option("--close-when-all-voted", help="Close with the last voter's ballot.")
+    ] = False,
+    codes: CodesOption = None,
     voter: VoterOption = None,
     key: VoterKeyOption = None,
     duration: ForOption = None,
@@ -92,10 +113,15 @@ def create(  # noqa: PLR0913 - an election has that many properties
 
     For the registrar, and for voters allowed by `quorate election creators`. For several questions,
     rankings or other rules, use `quorate election draft`. You are asked to confirm if something
-    looks like a typo, such as a group with no members.
+    looks like a typo, such as a group with no members. --member, --roll-call and
+    --close-when-all-voted are for the registrar, and give the election its own codes.
 
     Example: quorate election create lunch --group students --choice pizza --choice soup --for 10m
     """
+    if group and member:
+        raise typer.BadParameter("give --group or --member, not both")
+    if not group and not member:
+        raise typer.BadParameter("who may vote? give --group or --member", param_hint="'--group'")
     ends = end_time(end, duration, datetime.now(UTC))
     repeated_id = request_id(request_id_hex)
     voter_key = load_optional_voter(settings, voter, key)
@@ -106,14 +132,23 @@ def create(  # noqa: PLR0913 - an election has that many properties
             ends = future_end_time(client, end, duration)
         question = Question("q1", name, tuple(choice), "plurality")
         ends_us = validation.timestamp(ends, "end").ToMicroseconds()
-        definition = Definition(name, (question,), tuple(sorted(group)), ends_us)
-        written = WrittenElection(name, definition)
+        definition = Definition(
+            name,
+            (question,),
+            tuple(sorted(group or ())),
+            ends_us,
+            named_voters=bool(member),
+            roll_call=roll_call,
+            close_when_all_voted=close_when_all_voted,
+        )
+        written = WrittenElection(name, with_implied_settings(definition), voters=member or ())
+        code_list = _codes_for(written, voter_key, codes)
         if voter_key is None:
             if repeated_id is not None:
                 raise typer.BadParameter(
                     "officers need no --request-id here: repeat the command with the same --end"
                 )
-            outcome = _create_as_officer(client, settings, written, ends, yes=yes)
+            outcome = _create_as_officer(client, settings, written, ends, code_list, yes=yes)
         else:
             if repeated_id is None:
                 _confirm_warnings(client, written, voter_key, yes=yes)
@@ -129,6 +164,21 @@ def create(  # noqa: PLR0913 - an election has that many properties
             console.print_result(document, message, as_json=settings.json)
             return
         _await_result(client, settings, document, message)
+
+
+def _codes_for(
+    written: WrittenElection, voter_key: VoterKey | None, codes_file: Path | None
+) -> CodeList | None:
+    """Return the code list if the election has an electorate, which only an officer can give it."""
+    if not written.definition.codes:
+        return None
+    if voter_key is not None:
+        raise typer.BadParameter(
+            "--member, --roll-call and --close-when-all-voted are for the registrar; leave out --as"
+        )
+    code_list = load_codes(codes_file)
+    warn_if_empty(code_list)
+    return code_list
 
 
 def _confirm_warnings(
@@ -168,8 +218,14 @@ def _create_as_voter(  # noqa: PLR0913, PLR0917 - the parts of one request
     return require_outcome(answer, CreateElectionOutcome.CREATED)
 
 
-def _create_as_officer(
-    client: Client, settings: Settings, written: WrittenElection, ends: datetime, *, yes: bool
+def _create_as_officer(  # noqa: PLR0913 - an election, and where its codes go
+    client: Client,
+    settings: Settings,
+    written: WrittenElection,
+    ends: datetime,
+    codes: CodeList | None,
+    *,
+    yes: bool,
 ) -> str:
     """Draft and announce the election. A repeated command resumes where it stopped."""
     name = written.name
@@ -186,12 +242,19 @@ def _create_as_officer(
     # The command that finishes an interrupted run. It needs the same end, so --for will not do.
     options = [f"--group={group}" for group in definition.groups]
     options += [f"--choice={choice}" for choice in definition.questions[0].choices]
+    options += [f"--member={member}" for member in written.voters]
+    if definition.roll_call:
+        options.append("--roll-call")
+    if definition.close_when_all_voted:
+        options.append("--close-when-all-voted")
+    if codes is not None:
+        options += ["--codes", str(codes.path)]
     options += ["--end", format_iso(ends)]
     if had_warnings:
         options.append("--yes")
     again = with_names(options, name)
     with retry_hint(settings, ["election", "list"], "election", "create", *again):
-        require_done(drafting.create(client, written))
+        require_done(drafting.create(client, written, codes=codes))
     return "CREATED"
 
 

@@ -46,6 +46,7 @@ from quorate_counting.publishing.rule_wording import describe_withdrawal
 from quorate_office.capacity import capacity_warnings
 from quorate_office.election_toml import read_election_file
 from quorate_office.elections import decisions, drafting
+from quorate_office.elections.named_voters import resolve
 from quorate_office.roll.credentials import CodeList
 from quorate_proto.signing.encoding import to_base64
 
@@ -182,7 +183,7 @@ def runoff(  # noqa: PLR0913 - an election has that many properties
 ) -> None:
     """Hold the run-off of an election in which candidates missed the majority, or are tied.
 
-    For the registrar. The run-off has the same groups, rules and description, and most votes win.
+    For the registrar. The run-off has the same voters, rules and description, and most votes win.
     Shows it, asks you to confirm, and announces it. If the election was sealed, this writes the
     run-off's file and the draft for its trustees, and the setup continues as usual.
 
@@ -228,7 +229,9 @@ def _announce(  # noqa: PLR0913 - a run-off, and where its codes go
     was_announced = progress_of(settings, client, planned).is_announced
     if not was_announced:
         folder = Path() if codes is None else codes.path.parent
-        show_preview(settings, definition, capacity_warnings(client, folder, definition))
+        voters = resolve(client, codes, planned.voters) if definition.named_voters else []
+        warnings = capacity_warnings(client, folder, definition, voters=voters)
+        show_preview(settings, definition, warnings, voters)
         confirm(f"Announce {name}? It can't be changed afterwards.", yes=yes)
         options = ["--end", ends, f"--name={name}", f"--title={definition.title}", "--yes"]
         if codes is not None:

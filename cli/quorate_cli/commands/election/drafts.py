@@ -32,23 +32,26 @@ from quorate_cli.options.prompts import (
 )
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line
-from quorate_cli.output.elections import definition_lines, voting_period
+from quorate_cli.output.elections import definition_lines, describe_named_voter, voting_period
 from quorate_cli.output.outcomes import (
     rejected,
 )
 from quorate_cli.output.progress import electorate_progress
 from quorate_cli.output.times import format_iso
 from quorate_client import (
+    Client,
     LocalError,
+    LoginId,
 )
 from quorate_counting.definition import ELECTION_CODES, Definition
 from quorate_office.capacity import capacity_warnings
 from quorate_office.election_toml import example as written_example
 from quorate_office.election_toml import format_election_file, read_draft_file, read_election_file
-from quorate_office.elections import drafting
+from quorate_office.elections import drafting, named_voters
 from quorate_office.elections.drafting import definition_of, draft_or_empty
 from quorate_office.elections.refusals import EndPassedError
-from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.credentials import CodeList, codes_in
+from quorate_office.roll.directory import Member
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.office_pb2 import Draft
@@ -87,22 +90,26 @@ def draft(
             drafting.require_future_end(client, written.definition)
             draft_sealed(settings, client, file, written)
             return
-        with interrupt_hint(["election", "drafts", *settings.flags()]):
-            saved = drafting.save_draft(client, file.parent, written)
-        require_done(saved.act)
         folder = (setup_of(file, None).codes_file or file).parent
-        warnings = [*saved.draft.warnings, *capacity_warnings(client, folder, written.definition)]
+        code_list = codes_in(folder) if written.definition.named_voters else None
+        with interrupt_hint(["election", "drafts", *settings.flags()]):
+            saved = drafting.save_draft(client, file.parent, written, codes=code_list)
+        require_done(saved.act)
+        voters = _voters_of(client, code_list, saved.draft)
+        warnings = list(saved.draft.warnings)
+        warnings += capacity_warnings(client, folder, written.definition, voters=voters)
         warnings += written.warnings
     document = {
         "election": written.name,
         "outcome": "DONE" if saved.is_new else "UNCHANGED",
         "definition_hash": to_base64(saved.draft.definition_hash),
         "warnings": warnings,
+        **_voters_json(voters),
     }
     verb = "drafted" if saved.is_new else "unchanged"
     next_command = command_line("quorate", *settings.election_command("announce", written.name))
     message = f"{verb}: {written.name}; to announce it: {next_command}"
-    show_preview(settings, definition_of(saved.draft), warnings)
+    show_preview(settings, definition_of(saved.draft), warnings, voters)
     console.print_result(document, message, as_json=settings.json)
 
 
@@ -115,10 +122,28 @@ def _naming_file(file: Path) -> Generator[None]:
         raise LocalError(f"{file}: {error}") from None
 
 
-def show_preview(settings: Settings, definition: Definition, warnings: Sequence[str] = ()) -> None:
-    """Show a plain election as voters will read it."""
-    console.print_preview(*definition_lines(definition), "", NOT_SEALED, as_json=settings.json)
+def show_preview(
+    settings: Settings,
+    definition: Definition,
+    warnings: Sequence[str] = (),
+    voters: Sequence[Member] = (),
+) -> None:
+    """Show a plain election as voters will read it, with its named `voters`."""
+    names = [describe_named_voter(member.display_name, member.login_id) for member in voters]
+    lines = definition_lines(definition, names)
+    console.print_preview(*lines, "", NOT_SEALED, as_json=settings.json)
     print_warnings(warnings)
+
+
+def _voters_of(client: Client, codes: CodeList | None, draft: Draft) -> list[Member]:
+    """Return a draft's named voters, if it is for such. Raises LocalError if they are gone."""
+    if codes is None or not draft.name or not definition_of(draft).named_voters:
+        return []
+    return named_voters.require_draft_voters(client, codes, draft.name)
+
+
+def _voters_json(voters: Sequence[Member]) -> dict[str, object]:
+    return {"voters": [member.login_id for member in voters]} if voters else {}
 
 
 @with_settings
@@ -165,11 +190,18 @@ def _discard_draft(settings: Settings, name: str) -> None:
 def _print_draft(settings: Settings, name: str) -> None:
     with settings.client() as client:
         draft = client.get_draft(name)
-    definition = definition_of(draft)
+        definition = definition_of(draft)
+        voters = list[Member]()
+        if definition.named_voters:
+            voters = named_voters.draft_voters(client, load_codes(None), name)
+    if definition.named_voters and not voters:
+        console.print_note("note: this folder does not have the draft's voters; name them again")
     if settings.json:
-        console.print_json(_draft_json(draft) | {"definition": definition.as_json()})
+        document = _draft_json(draft) | {"definition": definition.as_json()}
+        console.print_json(document | _voters_json(voters))
     else:
-        console.print_text(format_election_file(name, definition))
+        logins = [LoginId(member.login_id) for member in voters]
+        console.print_text(format_election_file(name, definition, voters=logins))
 
 
 def _codes_for(draft: Draft, codes_file: Path | None) -> CodeList | None:
@@ -221,10 +253,12 @@ def announce(  # noqa: PLR0913 - one argument per option
             raise rejected("DRAFT_NOT_FOUND", name)
         code_list = _codes_for(draft, codes)
         warnings = list(draft.warnings)
+        voters = _voters_of(client, code_list, draft)
         if draft.name:
             definition = definition_of(draft)
-            warnings += capacity_warnings(client, (codes or Path()).parent, definition)
-            show_preview(settings, definition, warnings)
+            folder = (codes or Path()).parent
+            warnings += capacity_warnings(client, folder, definition, voters=voters)
+            show_preview(settings, definition, warnings, voters)
             if code_list is not None and definition.codes == ELECTION_CODES:
                 warn_if_empty(code_list)
             confirm(f"Announce {name}? It can't be changed afterwards.", yes=yes)
@@ -234,7 +268,13 @@ def announce(  # noqa: PLR0913 - one argument per option
                 electorate_progress(shown=not settings.json) as report,
             ):
                 result = drafting.announce(
-                    client, name, seen, act_id=repeated_id, codes=code_list, progress=report
+                    client,
+                    name,
+                    seen,
+                    act_id=repeated_id,
+                    codes=code_list,
+                    progress=report,
+                    seen_voters=[member.login_id for member in voters],
                 )
             outcome = require_done(result)
         election = client.get_election_details(name, as_officer=True).election

@@ -1,5 +1,7 @@
 """`quorate election result`: a result as a table or a file, or the ballots themselves."""
 
+import json
+from collections.abc import Iterable
 from contextlib import suppress
 from enum import StrEnum
 from pathlib import Path
@@ -14,9 +16,9 @@ from quorate_cli.options.common import (
     with_settings,
 )
 from quorate_cli.output import console
-from quorate_cli.output.outcomes import Deleted
+from quorate_cli.output.outcomes import Deleted, rejected
 from quorate_cli.output.results import require_available, result_lines
-from quorate_client import NotFound
+from quorate_client import Client, NotFound
 from quorate_client.files.io import write_file
 from quorate_counting.display import visible
 from quorate_counting.publishing.data_export import write_csv, write_json
@@ -69,7 +71,8 @@ def result(  # noqa: PLR0913 - as many ways to write it
 ) -> None:
     """Show the result of an election: who is elected, and the full count.
 
-    Every node gives everyone exactly the same result.
+    Every node gives everyone exactly the same result. After a roll call, an officer's table and
+    JSON also say who voted how.
 
     Example: quorate election result lunch --wait
 
@@ -95,19 +98,54 @@ def result(  # noqa: PLR0913 - as many ways to write it
 
             question_id = _question_id(publication, question)
             content = write_ballots(client, publication, question_id, in_abif=form is Format.ABIF)
-        elif form is Format.TABLE:
-            content = "".join(f"{visible(line)}\n" for line in result_lines(publication)).encode()
-        elif form is Format.HTML:
-            from quorate_counting.publishing.export import write_page  # noqa: PLC0415 - loads Jinja
-
-            content = write_page(publication)
+        elif form in {Format.TABLE, Format.JSON} and _may_see_names(settings, publication):
+            content = _with_names(client, publication, form)
         else:
-            content = _WRITERS[form](publication)
+            content = _totals(publication, form)
     if to is None:
         console.print_bytes(content)
     else:
         write_file(to, content, mode=None)
         console.print_note(f"written: {to}")
+
+
+def _totals(publication: Publication, form: Format) -> bytes:
+    """Return the result as everybody gets it."""
+    if form is Format.TABLE:
+        return _encode_lines(result_lines(publication))
+    if form is Format.HTML:
+        from quorate_counting.publishing.export import write_page  # noqa: PLC0415 - loads Jinja
+
+        return write_page(publication)
+    return _WRITERS[form](publication)
+
+
+def _encode_lines(lines: Iterable[str]) -> bytes:
+    return "".join(f"{visible(line)}\n" for line in lines).encode()
+
+
+def _may_see_names(settings: Settings, publication: Publication) -> bool:
+    """Return whether an officer asks for a roll call. A meeting's is in its minutes."""
+    is_meeting_vote = bool(publication.heading)
+    if not publication.definition.roll_call or is_meeting_vote:
+        return False
+    return settings.profile().has_officer_key()
+
+
+def _with_names(client: Client, publication: Publication, form: Format) -> bytes:
+    """Return the table or the JSON of a roll call, with who voted how."""
+    from quorate_cli.output import roll_call as output  # noqa: PLC0415 - few results need these
+    from quorate_office.elections.roll_call import read_roll_call  # noqa: PLC0415
+
+    roll_call = read_roll_call(client, publication.name)
+    if roll_call is None:
+        raise rejected("ELECTION_ANNULLED")  # since its result was read
+    if form is Format.TABLE:
+        names = output.roll_call_lines(roll_call, publication)
+        return _encode_lines([*result_lines(publication), *names])
+    document = json.loads(write_json(publication))
+    document["roll_call"] = output.roll_call_json(roll_call, publication)
+    return (json.dumps(document, indent=2) + "\n").encode()
 
 
 def _question_id(publication: Publication, question_id: str | None) -> str:

@@ -18,7 +18,9 @@ from quorate_cli.output.elections import (
     ballot_lines,
 )
 from quorate_cli.output.times import time_columns
-from quorate_proto.v1.election_pb2 import MyElection
+from quorate_client import Client
+from quorate_proto.v1.election_pb2 import Election, MyElection
+from quorate_proto.v1.roll_pb2 import Voter
 
 _VOTED = {True: "yes", False: "no", None: "deleted"}
 
@@ -35,14 +37,21 @@ OfficerOption = Annotated[
 def show(settings: Settings, name: NameArgument, *, officer: OfficerOption = False) -> None:
     """Show an election's questions, voter groups, times and turnout.
 
+    An officer also sees its named voters.
+
     Example: quorate election show lunch
     """
     with settings.client() as client:
         details = client.get_election_details(name, as_officer=officer)
+        voters = _named_voters(settings, client, details.election)
     if settings.json:
-        console.print_json(elections.election_json(details))
+        document = elections.election_json(details)
+        if voters:
+            document["voters"] = [voter.name for voter in voters]
+        console.print_json(document)
         return
-    rows = list(elections.election_rows(details))
+    names = [elections.describe_named_voter(voter.display_name, voter.name) for voter in voters]
+    rows = list(elections.election_rows(details, names))
     [first, *other_questions] = details.definition.questions
     if (
         not other_questions
@@ -55,6 +64,15 @@ def show(settings: Settings, name: NameArgument, *, officer: OfficerOption = Fal
         return
     console.print_table(("", ""), rows, header=False)
     console.print_line(*ballot_lines(details.definition))
+
+
+def _named_voters(settings: Settings, client: Client, election: Election) -> list[Voter]:
+    """Return an election's named voters, if an officer asks and they are not deleted."""
+    if not election.named_voters or election.HasField("delete_time"):
+        return []
+    if not settings.profile().has_officer_key():
+        return []
+    return list(client.list_entries(election.electorate))
 
 
 @with_settings
