@@ -11,6 +11,7 @@ from contextlib import suppress
 from pathlib import Path
 from urllib.parse import quote
 
+from lifecycle.committees import check_committee
 from lifecycle.officers.command_line import QUESTION
 from lifecycle.results import (
     check_every_form,
@@ -51,6 +52,7 @@ class Invariants:
         for election in world.club.elections:
             if election.has_result:
                 self.check_result(election)
+                self._check_committee(election)
             if election.is_sealed and not election.is_deleted:
                 self._check_record(election)
         self._check_past_minutes()
@@ -216,6 +218,14 @@ class Invariants:
         assert current == first, (
             f"the published result of {election} has changed from {first} to {current}"
         )
+
+    def _check_committee(self, election):
+        """Check an election's roll call and early close, whenever its voters may have changed."""
+        if election.meeting or not (election.is_roll_call or election.closes_when_all_voted):
+            return
+        erased = frozenset(person.id for person in election.fixed if person.is_erased)
+        if self._is_new("committee", election.id, election.is_deleted, erased):
+            check_committee(self._world, election)
 
     def _check_record(self, election):
         """Check that a sealed election's record passes the audit, and save it for a restore."""

@@ -17,7 +17,15 @@ from hypothesis import strategies as st
 from hypothesis.internal.conjecture.providers import AVAILABLE_PROVIDERS, PrimitiveProvider
 from hypothesis.stateful import RuleBasedStateMachine, initialize, rule, run_state_machine_as_test
 
-from lifecycle.script import BYLAWS, ELECTORATES, OFFLINE_VOTES, OLD_ROLL, THREE_NODES, Step
+from lifecycle.script import (
+    BYLAWS,
+    COMMITTEES,
+    ELECTORATES,
+    OFFLINE_VOTES,
+    OLD_ROLL,
+    THREE_NODES,
+    Step,
+)
 from lifecycle.steps import FREQUENCIES
 from lifecycle.story import Story
 
@@ -94,6 +102,12 @@ def has_bylaws(number):
     return number % 5 == 2
 
 
+def has_committees(number):
+    """Return whether a seed's story has named voters. From 600 on, about one in five has."""
+    can_have = kind_of_story(number) != OLD_ROLL and not has_bylaws(number)
+    return can_have and number >= 600 and number % 3 == 0
+
+
 class Lifecycle(RuleBasedStateMachine):
     """Takes the steps that Hypothesis draws, until one fails."""
 
@@ -109,6 +123,8 @@ class Lifecycle(RuleBasedStateMachine):
         setting = kind_of_story(SeededProvider.seed)
         if has_bylaws(SeededProvider.seed):
             setting += BYLAWS
+        if has_committees(SeededProvider.seed):
+            setting += COMMITTEES
         if self._search.nodes == 3:
             setting += THREE_NODES
         if number:

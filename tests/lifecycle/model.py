@@ -114,6 +114,8 @@ class Election:
         style: how the club writes shares, as one of `notation.STYLES`.
         rule: one of `bylaws.RULES`, or None if a voter makes one choice. With a rule, a ballot's
             choice is one of its answers.
+        is_named: its voters are named, so it has no groups.
+        closes_when_all_voted: the last voter's ballot closes it.
         is_reviewed: whether the officer has reviewed its write-ins.
     """
 
@@ -149,6 +151,8 @@ class Election:
     is_restored: bool = False
     needs_making_up: bool = False
     is_roll_call: bool = False
+    is_named: bool = False
+    closes_when_all_voted: bool = False
     is_by_hands: bool = False
     style: str = "whole"
     rule: object = None
@@ -165,6 +169,16 @@ class Election:
     @property
     def is_sealed(self):
         return self.kind != "plain"
+
+    @property
+    def all_voted(self):
+        """Whether the last voter's ballot has closed it."""
+        return self.closes_when_all_voted and self.ballots.keys() == self.fixed.keys()
+
+    @property
+    def is_decision(self):
+        """Whether the register lists it."""
+        return self.is_named and self.is_roll_call
 
     @property
     def has_result(self):
@@ -455,6 +469,7 @@ class Club:
         has_electorates: whether each occasion has its own electorate.
         has_offline_votes: whether it uses paper, shows of hands, roll calls and guests.
         has_bylaws: whether most of its questions have one of `bylaws.RULES`.
+        has_committees: whether most of its elections have the settings of a committee's.
         replaced: the codes for one occasion that must never be sent again.
     """
 
@@ -466,6 +481,7 @@ class Club:
     has_electorates: bool = False
     has_offline_votes: bool = False
     has_bylaws: bool = False
+    has_committees: bool = False
     replaced: set = field(default_factory=set)
 
     @property

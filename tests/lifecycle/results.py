@@ -216,7 +216,9 @@ def check_mail(world, election, delivered):
             check_text(election, text, "the result's mail", has_votes=False)
     voters = [member for member in world.club.members if member in election.ballots]
     expected = {
-        voter for voter in voters if voter.group in election.groups and world.post.reaches(voter)
+        voter
+        for voter in voters
+        if (election.is_named or voter.group in election.groups) and world.post.reaches(voter)
     }
     missed = expected - {person for person, _ in delivered}
     assert not missed, f"{missed} get no mail with the result of {election}"

@@ -19,6 +19,10 @@ OFFLINE_VOTES = 200_000
 """From this seed on, they also have paper ballots, shows of hands, roll calls and guests."""
 BYLAWS = 300_000
 """Added to any of these, most questions are of the kinds that bylaws demand."""
+COMMITTEES = 600_000
+"""Added to `ELECTORATES` or `OFFLINE_VOTES`, most elections are ordinary ones that may have named
+voters, be roll calls, and close when all have voted.
+"""
 THREE_NODES = 1_000_000
 """Added to any of these, the same story runs on three nodes, with outages between its steps."""
 

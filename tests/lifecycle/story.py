@@ -14,6 +14,7 @@ from lifecycle.officers.pair import Pair
 from lifecycle.outages import disturb
 from lifecycle.script import (
     BYLAWS,
+    COMMITTEES,
     ELECTORATES,
     MISHAPS,
     OFFLINE_VOTES,
@@ -60,6 +61,14 @@ BYLAW_EVENTS = {
     "write-ins": "after the review, it should be",
 }
 """The further kinds of a story in the setting `BYLAWS`."""
+COMMITTEE_EVENTS = {
+    "named-voters": r"(\w+): plain, for named (?s:.*) \1 should be .*': [1-9]",
+    "all-voted": "everybody has voted in ",
+    "listed-names": "the roll call of .* lists everybody",
+    "erased-name": "the roll call of .* has an erased name",
+    "deleted-names": "the roll call of .* is deleted",
+}
+"""The further kinds of a story in the setting `COMMITTEES`."""
 
 
 class Failure(NamedTuple):
@@ -128,7 +137,7 @@ class Story:
     def kinds(self):
         """Those of `KINDS` that have happened. A step that was only refused does not count."""
         text = "\n".join(self.lines)
-        patterns = EVENTS | OUTAGES | BYLAW_EVENTS
+        patterns = EVENTS | OUTAGES | BYLAW_EVENTS | COMMITTEE_EVENTS
         events = {name for name, pattern in patterns.items() if re.search(pattern, text)}
         return self._effective_steps | self.world.mishaps | events
 
@@ -178,6 +187,8 @@ class Story:
         world = self.world
         world.start(lambda line: self.lines.append(f"    {line}"), 3 if has_three_nodes else 1)
         world.is_shared = choose.chance("shared store", 1 / 3)
+        world.club.has_committees = seed >= COMMITTEES
+        seed %= COMMITTEES
         world.club.has_bylaws = seed >= BYLAWS
         seed %= BYLAWS
         world.club.has_electorates = seed >= ELECTORATES

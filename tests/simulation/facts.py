@@ -19,7 +19,7 @@ _LOGGED = tuple(
     b'"what":"%b"}' % what
     for what in (
         *b"draft close close-early freeze thaw outcome resume".split(),
-        *(b"withdraw-candidate", b"casting-vote", b"write-ins"),
+        *(b"withdraw-candidate", b"casting-vote", b"write-ins", b"remark"),
         *b"delete erase retention clock-back".split(),
         *b"meeting meeting-begin meeting-vote meeting-proxy meeting-revoke".split(),
         *b"meeting-end meeting-show paper paper-ballots paper-done".split(),
@@ -172,6 +172,8 @@ def _keys(state: Elections) -> Iterator[Fact]:
     if state.signed.signers.freeze():
         yield signer()
     for electorate in state.electorates:
+        if electorate.id.startswith(CLUB.encode()):  # it is deleted with its election
+            continue
         for entry in electorate.roll:
             yield from (entry_key(electorate.id, entry.name, n + 1) for n in range(entry.pairs))
     for voter in state.roll:

@@ -38,6 +38,8 @@ MEETING_EVERY = 3  # seeds
 DESKS_EVERY = 7
 ELECTORATES_EVERY = 8  # from seed 2 on
 BYLAWS_EVERY = 8  # from seed 2 on
+BOARDS_EVERY = 8  # from seed FIRST_WITH_BOARDS on
+FIRST_WITH_BOARDS = 101
 WRONG_CLOCK_EVERY = 11
 
 
@@ -90,6 +92,7 @@ def _run(seed: int, size: int, began: float, *, keep_trace: bool, until: str) ->
         with_meeting=with_meeting,
         with_desks=with_desks,
         with_electorates=seed % ELECTORATES_EVERY == 2,
+        with_boards=seed in range(FIRST_WITH_BOARDS, seed + 1, BOARDS_EVERY),
         with_bylaws=seed % BYLAWS_EVERY == 2,
         with_wrong_clock=seed % WRONG_CLOCK_EVERY == 0,
     )

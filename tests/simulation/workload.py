@@ -10,6 +10,7 @@ from collections.abc import Sequence
 
 from quorate_replication.errors import NotCommitted, OutcomeUnknown
 from simulation import commands, facts
+from simulation.boards import SimBoards
 from simulation.client_requests import Requests
 from simulation.clients import Clients
 from simulation.desks import SimulatedStore
@@ -36,6 +37,7 @@ class Workload:
         with_meeting: whether a meeting is held too.
         with_desks: whether desks use the officers' store.
         with_electorates: whether elections with their own electorates are held too.
+        with_boards: whether a board of named voters takes decisions too.
         with_bylaws: whether one officer asks the questions that bylaws demand.
         with_wrong_clock: whether all machines have a wrong time for a while.
     """
@@ -50,6 +52,7 @@ class Workload:
         with_meeting: bool = False,
         with_desks: bool = False,
         with_electorates: bool = False,
+        with_boards: bool = False,
         with_bylaws: bool = False,
         with_wrong_clock: bool = False,
     ) -> None:
@@ -63,6 +66,7 @@ class Workload:
         self.wrong_clock = WrongClock(self._requests, servers, history, rng)
         self._with_wrong_clock = with_wrong_clock
         self._with_bylaws = with_bylaws
+        self._with_boards = with_boards
 
     async def run(self, until: float) -> None:
         """Work until then, and until all is answered or given up."""
@@ -82,6 +86,8 @@ class Workload:
         clients += [self.desks.work()] if self._with_desks else []
         if self._with_electorates:
             clients.append(SimElectorates(self._requests, self._history, self._rng).work())
+        if self._with_boards:
+            clients.append(SimBoards(self._requests, self._history, self._rng).work())
         if self._with_wrong_clock:
             clients.append(self.wrong_clock.work())
         tasks = [self._loop.create_task(client) for client in clients]

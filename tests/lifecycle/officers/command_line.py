@@ -55,9 +55,21 @@ def totals_of(election, papers):
     return totals
 
 
+def _committee_settings(election):
+    """Return the settings that say who votes, whether by name, and until when."""
+    settings = {"groups": election.groups}
+    if election.is_named:
+        settings = {"voters": [person.number for person in election.fixed]}
+    if election.is_roll_call:
+        settings["roll_call"] = True
+    if election.closes_when_all_voted:
+        settings["close_when_all_voted"] = True
+    return settings
+
+
 def _election_file(election):
     """Return the TOML text that defines an election."""
-    terms = {"name": election.name, "groups": election.groups, "weighted": election.weighted}
+    terms = {"name": election.name, **_committee_settings(election), "weighted": election.weighted}
     if election.kind == "plain":
         terms |= {"sealed": False, "title": election.name}
     elif election.kind == "secret":

@@ -238,7 +238,8 @@ class Desk(CommandLine):
     # Elections
 
     def announce(self, election):
-        if election.kind == "trustees":
+        is_committee = election.is_named or election.is_roll_call or election.closes_when_all_voted
+        if election.kind == "trustees" or is_committee:
             super().announce(election)
             return
         template = "motion" if election.choices == MOTION else "person"

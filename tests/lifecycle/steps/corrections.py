@@ -12,7 +12,10 @@ def admit_latecomers(world, choose):
     """Add most of the members whom a running election lacks."""
     for election in world.club.open_outside_meetings:
         for person in world.club.members:
-            is_missing = person.group in election.groups and person not in election.fixed
+            is_wanted = person.group in election.groups
+            if election.is_named:
+                is_wanted = choose.about(f"{election.id}/{person.id}").chance("co-opted", 0.1)
+            is_missing = is_wanted and person not in election.fixed
             if is_missing and choose.about(f"{election.id}/{person.id}").chance("admitted", 0.7):
                 _admit(world, election, person)
 

@@ -79,7 +79,9 @@ def describe(election):
     """Return an election's terms, as a line of the story."""
     terms = [
         election.kind,
-        f"for {' and '.join(election.groups)}",
+        f"for named {list(election.fixed)}"
+        if election.is_named
+        else f"for {' and '.join(election.groups)}",
         "by weight" if election.weighted else "one vote each",
     ]
     if election.counts_every_ballot:
@@ -88,6 +90,8 @@ def describe(election):
         terms.append("with paper")
     if election.is_roll_call:
         terms.append("a roll call")
+    if election.closes_when_all_voted:
+        terms.append("until all have voted")
     if election.rule:
         terms.append(str(election.rule))
     return f"{election}: {', '.join(terms)}"
@@ -108,16 +112,32 @@ def announce(world, choose):
     groups = choose_groups(world, choose)
     if len(club.open_elections) >= MAX_OPEN:
         raise NothingToDoError
-    kind = _choose_kind(choose)
+    is_committee = club.has_committees and choose.chance("committee", 0.85)
+    kind = "plain" if is_committee else _choose_kind(choose)
     days = choose.pick("days", [7, 30])
     ends = evening_of(world.now + timedelta(days=days))
     weighted = club.has_weights(groups) and choose.chance("weighted", 0.6)
     election = draft(world, choose, kind, groups=groups, weighted=weighted, ends=ends)
     if election.is_sealed or election.has_electorate:
         election.fixed = personal_ballots(club.members, groups)
+    if is_committee:
+        _draw_committee_settings(club, choose, election)
     world.log(describe(election))
     if world.attempt(world.officer.announce, election, allowed=election.can_open):
         begin_voting(world, choose, election)
+
+
+def _draw_committee_settings(club, choose, election):
+    """Give an ordinary election named voters, a roll call and an early close, each by chance."""
+    election.is_roll_call = choose.chance("roll call", 0.7)
+    if choose.chance("until all have voted", 0.7):
+        election.closes_when_all_voted = True
+        election.paper_days = 0
+    if choose.chance("named", 0.8):
+        named = choose.shuffled("directors", club.members)[: choose.pick("size", [2, 3, 5])]
+        election.is_named = True
+        election.groups = ()
+        election.fixed = personal_ballots(named, GROUPS)
 
 
 def _choose_kind(choose):
@@ -151,6 +171,9 @@ def turn_out(world, choose, election, share):
             _try_another_code(world, election, person)
         if voter is not None and personal.chance("votes", share):
             descriptions += _cast_ballots(personal, election, person, voter)
+        if election.stage == "open" and election.all_voted:
+            world.log(f"everybody has voted in {election}")
+            election.end_voting(world.now)
     world.log(f"ballots in {election}: {', '.join(sorted(descriptions)) or 'none'}")
 
 
@@ -218,6 +241,9 @@ def _close(world, choose, election):
     """Close an election, while somebody still has a ballot on their screen."""
     share = 1 if choose.chance("everybody", 0.2) else 0.25
     turn_out(world, choose, election, share)
+    if election.all_voted:
+        world.settle()
+        return
     late_members = [member for member in world.club.members if election.uncast(member)]
     ballots = []
     if late_members:
@@ -317,7 +343,8 @@ def annul(world, choose):
     if world.attempt(world.officer.annul, election, allowed=election.stage != "final"):
         election.stage = "annulled"
         is_untouched = not election.ballots and not election.marks
-        if is_untouched and not election.is_sealed:  # the product keeps nothing of it
+        is_kept = election.is_sealed or election.is_decision
+        if is_untouched and not is_kept:
             world.club.elections.remove(election)
 
 

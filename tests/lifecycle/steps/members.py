@@ -424,12 +424,20 @@ def recode(world, person):
     world.club.replace_unused_codes(person)
 
 
+def _is_in_roll_call(club, person):
+    """Return whether a committee's roll call lists a person."""
+    roll_calls = [election for election in club.elections if election.is_roll_call]
+    return club.has_committees and any(person in election.fixed for election in roll_calls)
+
+
 def erase(world, choose):
     """Try to erase a person's name and address. Usually it is a former member."""
     club = world.club
     former = [person for person in club.people if not person.code and not person.is_erased]
     is_former = len(club.members) <= MIN_MEMBERS or (former and choose.chance("former", 0.7))
-    person = choose.pick("who", former if is_former else club.members)
+    candidates = former if is_former else club.members
+    called = [person for person in candidates if _is_in_roll_call(club, person)]
+    person = choose.pick("who", called or candidates)
     world.log(f"{person}")
     if world.attempt(world.officer.erase, person, allowed=club.allows_erasure(person)):
         club.remove(person)

@@ -8,7 +8,7 @@ from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 
 from lifecycle.choices import NothingToDoError
-from lifecycle.model import Election, personal_ballots
+from lifecycle.model import GROUPS, Election, personal_ballots
 from lifecycle.officers.desk import Desk
 from lifecycle.steps.elections import begin_voting, bring_to_result, describe, turn_out, uncounted
 from lifecycle.steps.mail import catch_up
@@ -176,8 +176,14 @@ def _hold_again(world, choose, first):
         has_electorate=first.has_electorate,
         officers_see_voters=first.officers_see_voters,
         paper_days=first.paper_days,
+        is_named=first.is_named,
+        is_roll_call=first.is_roll_call,
+        closes_when_all_voted=first.closes_when_all_voted,
     )
-    if first.fixed is not None:
+    if first.is_named:
+        remaining = [member for member in club.members if member in first.fixed]
+        repeat.fixed = personal_ballots(remaining, GROUPS)
+    elif first.fixed is not None:
         repeat.fixed = personal_ballots(club.members, first.groups)
     world.log(f"held again as {describe(repeat)}")
     Desk(world).hold_again(first, repeat)
