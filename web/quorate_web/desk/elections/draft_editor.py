@@ -21,6 +21,7 @@ from quorate_office.election_toml import USUAL_PAPER_DAYS, Table, write_attachme
 from quorate_office.elections import drafting, named_voters
 from quorate_office.elections.refusals import EndPassedError, Refused
 from quorate_office.elections.runoff import questions_to_repeat, sealed_terms
+from quorate_office.elections.usual_groups import usual_groups
 from quorate_office.roll.shares.units import UnitError
 from quorate_office.sealed.election_files import load_setup
 from quorate_proto.signing.encoding import to_base64
@@ -137,7 +138,8 @@ async def new(ctx: DeskContext) -> Response:
     elif set_id := ctx.query("set"):
         filled = {**new_election("motion", now, ctx.zone), "sealed": ["no"], "voters": [set_id]}
     else:
-        filled = {**filled, "groups": list(group_sizes)}
+        groups = await ctx.desk.run(partial(usual_groups, groups=group_sizes))
+        filled = {**filled, "groups": groups}
 
     roll_head = await ctx.client.get_roll_head()
     if roll_head.data_format >= DataFormat.V6 and not is_repeat:

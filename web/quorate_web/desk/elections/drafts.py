@@ -4,13 +4,14 @@ Each form carries the hash of the draft that its page showed. So an officer neve
 deletes a draft that a colleague has changed in the meantime.
 """
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from urllib.parse import urlencode
 
 from starlette.responses import Response
 
 from quorate_client import ActionResult, Client, LocalError
+from quorate_common.sample_members import is_practice
 from quorate_counting.definition import Definition
 from quorate_office.capacity import capacity_warnings
 from quorate_office.elections import drafting, named_voters
@@ -43,6 +44,8 @@ class DraftPage(Page):
     voters: int
     named: Sequence[Member]
     """The voters, if the draft names them."""
+    left_out: Mapping[str, int]
+    """The size of each group that may not vote."""
     rules: StatedRules
     limits: Sequence[Text]
     """Warnings about limits that the election will reach."""
@@ -128,6 +131,13 @@ async def read_draft_voters(ctx: DeskContext, name: str) -> list[Member]:
     )
 
 
+def groups_left_out(group_sizes: Mapping[str, int], definition: Definition) -> dict[str, int]:
+    """Return the size of each group that may not vote. Named voters and a practice have none."""
+    if definition.named_voters or is_practice(definition.groups):
+        return {}
+    return {group: size for group, size in group_sizes.items() if group not in definition.groups}
+
+
 def read_seen_hash(form: Form, field: str) -> bytes:
     """Return the hash of the draft that the officer saw.
 
@@ -156,6 +166,7 @@ async def _show_draft(ctx: DeskContext, name: str, *, unsure: bool = False) -> R
         hash=to_base64(draft.definition_hash),
         voters=voters,
         named=named,
+        left_out=groups_left_out(group_sizes, definition),
         rules=stated_rules(ctx, definition, voters),
         limits=[error_text(warning) for warning in warnings],
         preflight=await check_before_opening(ctx, definition.groups, page_url),

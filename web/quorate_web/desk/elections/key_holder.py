@@ -6,7 +6,7 @@ both the backup and the words on paper.
 """
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 from urllib.parse import urlencode
@@ -33,6 +33,7 @@ from quorate_office.sealed.passphrase import suggest_passphrase
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_record.trustees.keystore import KeyFile
 from quorate_web.desk.elections import progress, sealed
+from quorate_web.desk.elections.drafts import count_groups, groups_left_out
 from quorate_web.desk.elections.election_page import show_error
 from quorate_web.desk.elections.key_backup import (
     RIGHT_PASSPHRASE,
@@ -65,6 +66,8 @@ class SecretDraftPage(Page):
     file: str
     definition: Definition
     terms: SealedTerms
+    left_out: Mapping[str, int]
+    """The size of each group that may not vote."""
     rules: StatedRules
     voters: int | None
     warnings: Sequence[Text]
@@ -146,6 +149,7 @@ async def _show_draft(
         terms=written.sealed,
         rules=stated_rules(ctx, written.definition, voters),
         voters=voters,
+        left_out=groups_left_out(await count_groups(ctx), written.definition),
         warnings=warnings,
         preflight=await check_before_opening(ctx, groups, _draft_url(file), is_secret=True),
         problem=problem,

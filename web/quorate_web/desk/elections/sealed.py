@@ -31,6 +31,7 @@ from quorate_office.sealed.setup_folder import SetupFolder, Step, setup_status
 from quorate_record.formats.definition import Definition
 from quorate_record.trustees.files import MAX_BYTES
 from quorate_web.desk.elections import progress
+from quorate_web.desk.elections.drafts import count_groups, groups_left_out
 from quorate_web.desk.elections.relay_state import progress_of, trustee_page_hash
 from quorate_web.desk.elections.stated_rules import StatedRules, stated_rules
 from quorate_web.desk.fields import FieldError
@@ -97,6 +98,8 @@ class SetupPage(Page):
     """The definition that trustees sign. None until their keys are there."""
     seen: str
     """The hash of the election's file as this page shows it."""
+    left_out: Mapping[str, int]
+    """The size of each group that may not vote."""
     rules: StatedRules
     warnings: Sequence[Text]
     preflight: Card | None
@@ -165,6 +168,7 @@ async def show_setup(
         written=written,
         definition=overview.definition,
         seen=overview.seen,
+        left_out=groups_left_out(await count_groups(ctx), written.definition),
         rules=stated_rules(ctx, written.definition, None),
         warnings=[error_text(warning) for warning in (*overview.warnings, *limits)],
         preflight=preflight,

@@ -25,6 +25,7 @@ from quorate_counting.definition import (
 from quorate_counting.questions import MAX_TEXT_BYTES, QuestionError
 from quorate_counting.rules import Quorum
 from quorate_office.elections import practice
+from quorate_office.elections.usual_groups import usual_groups
 from quorate_office.mail.meeting_mail import Untold
 from quorate_office.meetings import weighting
 from quorate_office.meetings.chairing import delete_meeting
@@ -106,12 +107,13 @@ async def settings(ctx: DeskContext) -> Response:
     if meeting_name(ctx):
         meeting = await read_meeting(ctx)
         return await _show_form(ctx, meeting, _fields_of(meeting, ctx.zone))
+    groups = await count_groups(ctx)
     defaults = {
         "quorum_counts": ["represented"],
         "check_in": ["self"],
         "codes": [ELECTION_CODES],
         "audience": [MEMBERS],
-        "groups": list(await count_groups(ctx)),
+        "groups": await ctx.desk.run(lambda client: usual_groups(client, groups, is_meeting=True)),
     }
     return await _show_form(ctx, None, defaults)
 

@@ -1,0 +1,57 @@
+"""The groups with which a new election or meeting begins: those of the last one.
+
+A group that is new since then is left out, like one that was left out on purpose. So a form that
+uses this must name the groups that it leaves out.
+"""
+
+from collections.abc import Collection
+
+from quorate_client import Client, ElectionState
+from quorate_common.sample_members import is_practice
+from quorate_proto.v1.election_pb2 import Election
+
+_MAX_COMPARED = 10
+"""Lists do not say when an election was announced. So many of those that end last are asked."""
+
+
+def usual_groups(client: Client, groups: Collection[str], *, is_meeting: bool = False) -> list[str]:
+    """Return those of `groups` that the last election had, or all if it had none of them.
+
+    A meeting follows the last meeting. Without an earlier one of its own kind, each follows the
+    other kind.
+    """
+    if len(groups) <= 1:
+        return list(groups)
+    if is_meeting:
+        last = _of_last_meeting(client) or _of_last_election(client)
+    else:
+        last = _of_last_election(client) or _of_last_meeting(client)
+    return [group for group in groups if group in last] or list(groups)
+
+
+def _of_last_election(client: Client) -> list[str]:
+    elections = list(filter(_is_precedent, client.list_elections(past_decisions=False)))
+    elections.sort(key=lambda election: election.end_time.ToMicroseconds(), reverse=True)
+    latest = [client.get_election(election.name) for election in elections[:_MAX_COMPARED]]
+    last = max(latest, key=lambda election: election.announce_time.ToMicroseconds(), default=None)
+    return [] if last is None else list(last.groups)
+
+
+def _is_precedent(election: Election) -> bool:
+    """Return whether officers held this election for whole groups, and it stands.
+
+    Wrong groups are a reason to annul one.
+    """
+    return (
+        bool(election.definition_hash or election.sealed)
+        and not election.named_voters
+        and not election.meeting
+        and not is_practice(election.groups)
+        and election.state != ElectionState.ANNULLED
+    )
+
+
+def _of_last_meeting(client: Client) -> list[str]:
+    meetings = [meeting for meeting in client.list_meetings() if not is_practice(meeting.groups)]
+    last = max(meetings, key=lambda meeting: meeting.start_time.ToMicroseconds(), default=None)
+    return [] if last is None else list(last.groups)

@@ -1,0 +1,68 @@
+"""A new election or meeting begins with the groups of the last one."""
+
+from types import SimpleNamespace
+
+import pytest
+
+from quorate_common.sample_members import GROUP
+from quorate_office.elections.usual_groups import usual_groups
+from quorate_proto.v1.election_pb2 import Election, ElectionState
+from quorate_proto.v1.meeting_pb2 import MeetingSummary
+
+GROUPS = ["Guests", "Juniors", "Seniors"]
+
+
+def election(day, groups, *, ends_on=0, **fields):
+    fields = {"definition_hash": b"hash", **fields}
+    held = Election(name=f"election-{day}", groups=groups, **fields)
+    held.announce_time.FromSeconds(day * 86_400)
+    held.end_time.FromSeconds((ends_on or day + 1) * 86_400)
+    return held
+
+
+def cluster_with(*elections, meetings=()):
+    by_name = {held.name: held for held in elections}
+    return SimpleNamespace(
+        list_elections=lambda **_: elections,
+        get_election=by_name.__getitem__,
+        list_meetings=lambda: meetings,
+    )
+
+
+def test_first_election_has_every_group():
+    assert usual_groups(cluster_with(), GROUPS) == GROUPS
+
+
+def test_election_that_was_announced_last_counts_even_if_it_ends_sooner():
+    cluster = cluster_with(election(1, ["Juniors"], ends_on=30), election(2, ["Seniors"]))
+    assert usual_groups(cluster, GROUPS) == ["Seniors"]
+
+
+def test_groups_that_are_gone_are_dropped():
+    assert usual_groups(cluster_with(election(1, ["Old", "Seniors"])), GROUPS) == ["Seniors"]
+    assert usual_groups(cluster_with(election(1, ["Old"])), GROUPS) == GROUPS
+
+
+@pytest.mark.parametrize(
+    "later",
+    [
+        election(2, [GROUP]),
+        election(2, [], named_voters=True),
+        election(2, ["Guests"], state=ElectionState.ANNULLED),
+        election(2, ["Guests"], definition_hash=b""),
+        election(2, ["Guests"], meeting="agm"),
+    ],
+    ids=["practice", "named voters", "annulled", "made by a voter", "vote of a meeting"],
+)
+def test_unusual_election_sets_no_precedent(later):
+    assert usual_groups(cluster_with(election(1, ["Seniors"]), later), GROUPS) == ["Seniors"]
+
+
+def test_meeting_follows_the_last_meeting_or_else_the_last_election():
+    board = election(1, ["Seniors"])
+    assert usual_groups(cluster_with(board), GROUPS, is_meeting=True) == ["Seniors"]
+    meetings = [MeetingSummary(groups=[GROUP]), MeetingSummary(groups=["Juniors"])]
+    cluster = cluster_with(board, meetings=meetings)
+    assert usual_groups(cluster, GROUPS, is_meeting=True) == ["Juniors"]
+    assert usual_groups(cluster, GROUPS) == ["Seniors"]
+    assert usual_groups(cluster_with(meetings=meetings), GROUPS) == ["Juniors"]
