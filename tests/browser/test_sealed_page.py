@@ -248,6 +248,21 @@ def test_texts_that_the_page_hash_does_not_cover_are_not_shown(ada: Visitor) -> 
     ada.sees("who are you?")
 
 
+def test_the_booth_follows_the_organisations_region_and_word_for_shares(
+    chromium: Browser, nodes: FakeCluster
+) -> None:
+    nodes.state.sealed.announce()
+    with web_app(nodes.profile, region="US", shares_word="tantièmes") as address:
+        visitor = Visitor(chromium, address, **LETTER)
+        visitor.fill(name="ada", code=ADA["code"])
+        visitor.press("Go to my ballot")
+        until = re.compile(r"Open until (the end of )?\w+day, [A-Z]\w+ \d+, \d{4}")
+        expect(visitor.page.locator("main")).to_contain_text(until)
+        visitor.unfold("What you should know")
+        visitor.sees("Tantièmes: 3.")
+        visitor.page.context.close()
+
+
 def test_the_other_addresses_appear_when_a_server_fails(ada: Visitor, address: str) -> None:
     other = f"{address}/other"
     ada.page.route("**/sealed/site*", altered(entrances=[address, other]))

@@ -4,9 +4,10 @@ from types import SimpleNamespace
 
 import pytest
 
+from quorate_client import ElectionState
 from quorate_common.sample_members import GROUP
 from quorate_office.elections.usual_groups import usual_groups
-from quorate_proto.v1.election_pb2 import Election, ElectionState
+from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.meeting_pb2 import MeetingSummary
 
 GROUPS = ["Guests", "Juniors", "Seniors"]

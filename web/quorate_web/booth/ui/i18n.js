@@ -27,6 +27,8 @@ let sharesTexts = {};
 let sharesWord = "";
 /** As `is_word` of `quorate_office.i18n.shares_word`, so that a server cannot add sentences to a warning. */
 const WORD = /^[\p{L}\p{M}\p{N} ./()’-]{1,30}$/u;
+/** The page hash does not cover a server's date pattern, so it may have no words of its own. */
+const DATE_PATTERN = /^(EEEE|dd?|MMMM|yyyy|'de'|\[(er|º)\]|[ ,.]){1,16}$/;
 const LONGEST_SYMBOL = 2;
 
 /**
@@ -35,7 +37,8 @@ const LONGEST_SYMBOL = 2;
  * @param {{regional_times?: typeof regionalTimes, shares_word?: string}} site
  */
 export async function setConventions(site) {
-  regionalTimes = site.regional_times ?? {};
+  const offered = Object.entries(site.regional_times ?? {});
+  regionalTimes = Object.fromEntries(offered.filter(([, style]) => DATE_PATTERN.test(style.pattern)));
   if (!site.shares_word || !WORD.test(site.shares_word)) return;
   sharesWord = site.shares_word;
   sharesTexts = await getJson("/booth/shares_texts.json", {}, "").catch(() => ({}));
