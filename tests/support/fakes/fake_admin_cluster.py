@@ -204,6 +204,10 @@ class OfficeStandIn:
         for name in self.elections:
             yield await self.get_election(name)
 
+    async def list_meetings(self) -> AsyncIterator[object]:
+        for meeting in ():
+            yield meeting
+
     async def get_election(self, name: str) -> Election:
         if name not in self.elections:
             raise NotFound(name)

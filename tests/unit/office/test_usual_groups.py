@@ -26,6 +26,7 @@ def cluster_with(*elections, meetings=()):
     return SimpleNamespace(
         list_elections=lambda **_: elections,
         get_election=by_name.__getitem__,
+        get_roll_head=lambda: SimpleNamespace(takes_details=True),
         list_meetings=lambda: meetings,
     )
 

@@ -107,13 +107,12 @@ async def settings(ctx: DeskContext) -> Response:
     if meeting_name(ctx):
         meeting = await read_meeting(ctx)
         return await _show_form(ctx, meeting, _fields_of(meeting, ctx.zone))
-    groups = await count_groups(ctx)
     defaults = {
         "quorum_counts": ["represented"],
         "check_in": ["self"],
         "codes": [ELECTION_CODES],
         "audience": [MEMBERS],
-        "groups": await ctx.desk.run(lambda client: usual_groups(client, groups, is_meeting=True)),
+        "groups": await _usual_groups(ctx),
     }
     return await _show_form(ctx, None, defaults)
 
@@ -182,6 +181,11 @@ async def save(ctx: DeskContext) -> Response:
     except InvalidRequest as error:
         errors = (FieldError("save", error_text(str(error))),)
     return await _show_form(ctx, meeting, ctx.filled, errors)
+
+
+async def _usual_groups(ctx: DeskContext) -> list[str]:
+    sizes = await count_groups(ctx)
+    return await ctx.desk.run(lambda client: usual_groups(client, sizes, is_meeting=True))
 
 
 async def _create(ctx: DeskContext, terms: MeetingTerms) -> Response:
