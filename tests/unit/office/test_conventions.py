@@ -20,7 +20,7 @@ from quorate_office.organisation.settings import FILE_NAME, Organisation
 EVENING = datetime(2027, 1, 1, 20, tzinfo=UTC)
 MIDNIGHT = datetime(2027, 1, 8, tzinfo=ZoneInfo("Europe/Berlin"))
 PLACEHOLDER = re.compile(r"%\(\w+\)s|\{\w*\}")
-OTHER_MEANINGS = ("no two letters share a sheet", "The lists share")
+OTHER_MEANINGS = ("no two letters share a sheet", "The lists share", "share place")
 
 
 @pytest.mark.parametrize(

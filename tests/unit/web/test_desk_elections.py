@@ -94,6 +94,18 @@ def test_home_page_leads_a_new_organisation_to_its_first_invitations(desk, clust
     assert next_task(desk) == "/election?name=lunch"
 
 
+def test_the_first_browser_proposes_the_region_and_a_later_one_does_not(desk, tmp_path):
+    zone = {"zone": "America/Chicago"}
+    desk.post("/settings/zone", data=zone, headers={"Accept-Language": "en-US,en;q=0.9"})
+    assert Organisation.load(tmp_path).region == "US"
+    desk.post("/settings", data=CLUB)
+    assert Organisation.load(tmp_path).region == "US", "an earlier release's form keeps it"
+    desk.post("/settings", data=CLUB | {"region": ""})
+    desk.post("/settings/zone", data=zone, headers={"Accept-Language": "en-US"})
+    assert 'US" selected' not in desk.get("/settings", headers={"Accept-Language": "en-US"}).text
+    assert Organisation.load(tmp_path).region == ""
+
+
 def test_the_first_form_takes_the_name_and_the_list_and_keeps_other_settings(desk, tmp_path):
     Organisation(site="https://vote.example.org", time_zone="Asia/Tokyo").save(tmp_path)
     members = {"file": ("a.csv", b"Name\nAda Lang\n")}

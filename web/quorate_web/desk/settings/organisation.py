@@ -139,7 +139,7 @@ def _browsers_region(ctx: DeskContext, zone: str) -> str:
     """Return the region that an officer's browser proposes while the organisation is set up."""
     accepted = ctx.request.headers.get("accept-language", "")
     first_language = accepted.partition(",")[0].partition(";")[0].strip()
-    return proposed_region(first_language, zone)
+    return proposed_region(first_language, zone) if first_language else ""  # or it is a script
 
 
 def _first_region(ctx: DeskContext, stored: Organisation) -> str:
