@@ -529,6 +529,8 @@ def _correction_rows(election: Election, unit: str) -> Iterator[tuple[str, str]]
         yield "closed", "early, by an officer"
     for notice in corrections.notices:
         yield "notice", f"{format_time(notice.time.ToDatetime(UTC))}: {notice.text}"
+    for remark in corrections.remarks:
+        yield "remark", f"{format_time(remark.time.ToDatetime(UTC))}: {remark.text}"
 
 
 def _describe_disputes(corrections: Corrections, unit: str) -> str:
@@ -553,6 +555,14 @@ def _corrections_json(corrections: Corrections) -> dict[str, object]:
         "notices": [
             {"text": notice.text, "time": format_iso(notice.time.ToDatetime(UTC))}
             for notice in corrections.notices
+        ],
+        "remarks": [
+            {
+                "text": remark.text,
+                "time": format_iso(remark.time.ToDatetime(UTC)),
+                "officer": remark.officer or None,
+            }
+            for remark in corrections.remarks
         ],
     }
 

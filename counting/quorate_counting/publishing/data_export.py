@@ -26,12 +26,18 @@ from quorate_counting.publishing.corrections import (
     corrections_json,
     describe_corrections,
     describe_dispute,
+    describe_remarks,
 )
 from quorate_counting.publishing.publication import PaperCount, Publication
 from quorate_counting.publishing.question_wording import wording
 from quorate_counting.publishing.sentences import CountWording, counts_label
 from quorate_counting.publishing.turnout import describe_counting
-from quorate_counting.publishing.verdict import outcome_json, verdict
+from quorate_counting.publishing.verdict import (
+    describe_tied_winners,
+    find_tied_winners,
+    outcome_json,
+    verdict,
+)
 from quorate_counting.questions import Question
 from quorate_counting.result import Result
 
@@ -67,6 +73,7 @@ def write_json(publication: Publication) -> bytes:
 
     `corrections` is present if officers have changed anything since the announcement. `paper` is
     present if the election allowed paper, and `weight_unit` if its whole weights stand for shares.
+    `tied_winners` is present if the count does not rank some of a question's winners.
     `all_voted` is present if the election was to close when all had voted, and says whether it did.
     """
     document: dict[str, object] = {"election": publication.name, "outcome": "AVAILABLE"}
@@ -94,6 +101,7 @@ def write_json(publication: Publication) -> bytes:
         "committed": publication.committed,
         "definition": publication.definition.as_json(),
         **_result_json(publication),
+        **_tied_winners_json(publication),
     }
     if takes_write_ins:
         document["write_ins"] = _write_ins_json(publication)
@@ -116,6 +124,16 @@ def _paper_json(paper: PaperCount) -> dict[str, object]:
     if not paper.uncounted:
         del numbers["uncounted"]
     return numbers
+
+
+def _tied_winners_json(publication: Publication) -> dict[str, object]:
+    """Return the field `tied_winners`, if there are any: each group's names, by question id."""
+    groups_by_id: dict[str, list[list[str]]] = {}
+    for question, result in publication.counted:
+        for winners in find_tied_winners(question, result):
+            names = [question.choices[winner] for winner in winners]
+            groups_by_id.setdefault(question.id, []).append(names)
+    return {"tied_winners": groups_by_id} if groups_by_id else {}
 
 
 def _write_ins_json(publication: Publication) -> dict[str, object]:
@@ -233,11 +251,12 @@ def _paper_rows(paper: PaperCount) -> Iterator[_CsvRow]:
 
 
 def _list_notes(publication: Publication) -> list[str]:
-    """Return the corrections, and the notes on a sealed election.
+    """Return the corrections, the remarks, and the notes on a sealed election.
 
     The note on its fingerprint comes for programs first, and then for people if that differs.
     """
     notes = describe_corrections(publication, name=str)
+    notes += describe_remarks(publication, name=str)
     if publication.about_sealed:
         fingerprint_note = _reword_for_programs(publication.about_sealed[0])
         notes += dict.fromkeys((fingerprint_note, *publication.about_sealed))
@@ -265,6 +284,8 @@ def _question_rows(
         yield _CsvRow("quota", amount=words.figure(result.quota // result.unit))
     for tie in result.ties:
         yield _CsvRow(f"tie: {words.tie(tie)}", round=str(tie.round) if tie.round else "")
+    for sentence in describe_tied_winners(words):
+        yield _CsvRow(f"note: {sentence}")
     if dispute := describe_dispute(publication, question, result):
         yield _CsvRow(f"note: {dispute}")
 
