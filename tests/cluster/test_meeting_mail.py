@@ -363,7 +363,7 @@ def test_results_have_the_outcome_of_a_secret_vote(manager):
     manager.run(f"meeting close {name} --yes")
     manager.run(f"meeting end {name} --yes")
     text = manager.mail("results")["ann"]
-    assert "Rejected: 1 yes, 2 no.\nSecret vote.\n" in text
+    assert "Rejected: 1 yes, 2 no.\nYes: 1\nNo: 2\nAbstain: 0\nSecret vote.\n" in text
     assert "To see whether a secret ballot was cast in your name" in text
 
 

@@ -14,6 +14,7 @@ from quorate_counting.publishing.corrections import (
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sections import wording
 from quorate_counting.publishing.sentences import Translate
+from quorate_counting.publishing.totals import list_totals
 from quorate_counting.publishing.turnout import describe_counting
 from quorate_counting.publishing.verdict import announcement, quorum_reasons
 from quorate_counting.questions import Question
@@ -114,9 +115,6 @@ def _counted(item: ItemResult, publication: Publication, gettext: Translate) -> 
         if len(publication.results) > 1:
             yield one_line(question.text)
         yield _outcome(publication, question, result, gettext)
-        if result.decision == "no-quorum":
-            words = wording(publication, question, result, gettext, one_line)
-            yield " ".join(quorum_reasons(words))
     if item.sealed:
         yield gettext("Secret vote") + "."
         yield from describe_irregularities(item.sealed, gettext)
@@ -145,9 +143,11 @@ def _without_result(item: ItemResult, language: str) -> Iterator[str]:
 def _outcome(
     publication: Publication, question: Question, result: Result, gettext: Translate
 ) -> str:
-    outcome = announcement(wording(publication, question, result, gettext, one_line))
+    words = wording(publication, question, result, gettext, one_line)
     dispute = describe_dispute(publication, question, result, gettext)
-    return f"{outcome}\n{dispute}".strip()
+    missed_quorum = " ".join(quorum_reasons(words)) if result.decision == "no-quorum" else ""
+    lines = [announcement(words), dispute, missed_quorum, *list_totals(words)]
+    return "\n".join(line for line in lines if line)
 
 
 def _remarks(
