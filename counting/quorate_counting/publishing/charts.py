@@ -48,6 +48,7 @@ class Row:
         threshold: where the line for the votes needed is; "" for none.
         choice: its number on the ballot; None for a row such as the exhausted votes.
         round_index: the round from which its figure is, if any.
+        photo: the hash of the choice's photo on the ballot, if any.
     """
 
     name: str
@@ -60,6 +61,7 @@ class Row:
     threshold: str = ""
     choice: int | None = None
     round_index: int | None = None
+    photo: str = ""
 
 
 @dataclass(frozen=True, slots=True)

@@ -21,7 +21,7 @@ from quorate_counting.publishing.charts import (
     votes_needed_in,
 )
 from quorate_counting.publishing.sentences import CountWording, capitalized, counts_label
-from quorate_counting.questions import ABSTAIN, NO, YES
+from quorate_counting.questions import ABSTAIN, NO, YES, Question
 from quorate_counting.rules import Majority
 
 _HUNDREDTHS = 100
@@ -30,6 +30,20 @@ _HUNDREDTHS = 100
 
 def pictures(words: CountWording) -> list[Chart]:
     """Return the pictures of a count: usually one, and more for two majorities or STAR voting."""
+    return [_with_photos(words.question, picture) for picture in _draw_pictures(words)]
+
+
+def _with_photos(question: Question, picture: Chart) -> Chart:
+    if not question.details:
+        return picture
+    rows = list[Row]()
+    for row in picture.rows:
+        photo = "" if row.choice is None else question.details[row.choice].photo
+        rows.append(replace(row, photo=photo))
+    return replace(picture, rows=rows)
+
+
+def _draw_pictures(words: CountWording) -> list[Chart]:
     question = words.question
     result = words.result
     if question.counting_method.is_motion:

@@ -77,6 +77,7 @@ class Section:
         warnings: the caveats that stand between the outcome and its pictures.
         pictures: the charts that show why the outcome is what it is.
         has_grave_corrections: a restore or a dispute is among the corrections.
+        may_be_brief: the ranked bars of all questions are plain, so all may take the brief form.
         other_rounds: the notes on the election's run-offs, and on the round before it.
     """
 
@@ -107,6 +108,7 @@ class Section:
     warnings: Sequence[str] = ()
     pictures: Sequence[Chart] = ()
     has_grave_corrections: bool = False
+    may_be_brief: bool = True
     other_rounds: Sequence[RoundNote] = ()
 
 
@@ -137,7 +139,24 @@ def sections(
         if count > 1 and count == len(all_sections)
     ]
     other_rounds = describe_rounds(publication, gettext, name)
-    return [replace(section, common=common, other_rounds=other_rounds) for section in all_sections]
+    styled = _with_one_style(all_sections)
+    return [replace(section, common=common, other_rounds=other_rounds) for section in styled]
+
+
+def _with_one_style(all_sections: Sequence[Section]) -> Sequence[Section]:
+    """Return the sections with one look for their ranked bars: the one that suits them all."""
+    if len(all_sections) == 1:
+        return all_sections
+    ranked = list[Chart]()
+    for section in all_sections:
+        ranked += [picture for picture in section.pictures if not picture.is_stacked]
+    are_plain = all(picture.is_plain for picture in ranked)
+    have_track = all(picture.has_track for picture in ranked)
+    styled = list[Section]()
+    for section in all_sections:
+        restyled = [replace(picture, has_track=have_track) for picture in section.pictures]
+        styled.append(replace(section, pictures=restyled, may_be_brief=are_plain))
+    return styled
 
 
 def _build_section(
