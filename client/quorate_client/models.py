@@ -450,6 +450,8 @@ class Results:
         unlike_votes: by question id and name, the votes that the review counted for that name
             although their spellings do not clearly resemble it.
         unlike_at_most: those are upper bounds, since the ballots are deleted.
+        excess_votes: by question id, the void write-in votes that exceed what one person may get,
+            such as a name given twice. A question may be missing, as after a deletion.
     """
 
     outcome: GetResultsOutcome
@@ -463,6 +465,7 @@ class Results:
         default_factory=dict[str, Mapping[str, int]]
     )
     unlike_at_most: bool = False
+    excess_votes: Mapping[str, int] = field(default_factory=dict[str, int])
 
 
 @dataclass(frozen=True, slots=True)

@@ -135,6 +135,9 @@ class WriteIns:
         unlike: after a review, each choice's votes of spellings that do not clearly resemble its
             name; empty if there are none.
         unlike_at_most: those are upper bounds, since the ballots are deleted.
+        excess: after a review, the void votes that exceed what one person may get, such as a name
+            given twice. The others were declared invalid. None if that is not known.
+        emptied: the weight of the answers that the review has left without any choice.
 
     The canonical form ends with `moved`. The other attributes are derived for showing a result.
     """
@@ -149,6 +152,8 @@ class WriteIns:
     void_could_change: bool = False
     unlike: tuple[int, ...] = ()
     unlike_at_most: bool = False
+    excess: int | None = field(default=None, compare=False)
+    emptied: int = field(default=0, compare=False)
 
     @property
     def is_reviewed(self) -> bool:
@@ -425,6 +430,12 @@ class Result:
         unlike = tuple(votes_by_name.get(name, 0) for name in question.choices)
         write_ins = replace(self.write_ins, unlike=unlike, unlike_at_most=at_most)
         return replace(self, write_ins=write_ins)
+
+    def with_excess(self, excess: int | None) -> "Result":
+        """Return a reviewed result with `WriteIns.excess`."""
+        if self.write_ins is None:
+            return self
+        return replace(self, write_ins=replace(self.write_ins, excess=excess))
 
     def canonical(self, question: Question) -> bytes:
         """Return the canonical form as bytes."""

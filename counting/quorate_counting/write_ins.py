@@ -144,6 +144,21 @@ def reviewed_votes(
     return given
 
 
+def can_have_excess(question: Question) -> bool:
+    """Return whether an answer could give one person more than they may get (rule 1)."""
+    if question.counting_method.cumulative:
+        return question.best < question.votes_to_spread
+    return question.max > 1
+
+
+def count_excess(
+    result: Result, accepted: Collection[str], votes_by_spelling: Mapping[str, int]
+) -> int:
+    """Return the votes of accepted spellings that a reviewed result leaves void by rule 1."""
+    moved = sum(result.write_ins.moved) if result.write_ins else 0
+    return sum(votes_by_spelling[spelling] for spelling in accepted) - moved
+
+
 def answer_with_votes(question: Question, votes_by_name: Mapping[str, int]) -> tuple[int, ...]:
     """Return the answer that gives these votes, to a question that lists all their names."""
     if votes_by_name and question.counting_method.cumulative:

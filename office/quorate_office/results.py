@@ -102,6 +102,7 @@ def read_publication(
         reason = "this program can't read the result; a newer quorate may"
         raise LocalError(f"{name}: {reason}") from error
     publication = publication.with_unlike(results.unlike_votes, at_most=results.unlike_at_most)
+    publication = publication.with_excess(results.excess_votes)
     turnout = election.turnout
     if publication.electorate is None and turnout.eligible:
         electorate = Headcount(turnout.eligible, turnout.eligible_weight)

@@ -4,6 +4,7 @@
 decisions give the result that the preview has shown.
 """
 
+import json
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
@@ -24,6 +25,8 @@ from quorate_common.messages import Message
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.question_wording import wording
 from quorate_counting.publishing.sentences import CountWording, Translate, untranslated
+from quorate_counting.result import Result
+from quorate_counting.write_ins import count_excess
 from quorate_office.elections.refusals import Refused
 from quorate_office.elections.spellings import (
     Decisions,
@@ -171,13 +174,18 @@ def preview(client: Client, review: Review, decisions: DecisionsById) -> Preview
     accepted = _accepted_in(checked)
     recounts = client.preview_write_ins(review.name, accepted)
     unlike_votes = dict[str, Mapping[str, int]]()
+    excess_votes = dict[str, int]()
     warnings = list[Message]()
     for written in review.questions:
         question = written.question
         votes = {spelling.text: spelling.votes for spelling in written.spellings}
         unlike_votes[question.id] = count_unlike(question.choices, accepted[question.id], votes)
+        recounted = Result.from_json(question, json.loads(recounts[question.id]))
+        excess_votes[question.id] = count_excess(recounted, accepted[question.id], votes)
         warnings += find_doubts(written, checked[question.id])
-    results = replace(review.results, write_ins=recounts, unlike_votes=unlike_votes)
+    results = replace(
+        review.results, write_ins=recounts, unlike_votes=unlike_votes, excess_votes=excess_votes
+    )
     if len(warnings) > MAX_MESSAGES:
         more = len(warnings) - MAX_MESSAGES
         text = f"further spellings to check: {more}"

@@ -1,6 +1,7 @@
 """Write-ins on real nodes: the review of an ordinary and of a secret ballot."""
 
 import json
+from dataclasses import replace
 from datetime import timedelta
 
 import pytest
@@ -145,3 +146,26 @@ def test_secret_ballot_is_confirmed_only_after_the_review(client, voters, tmp_pa
     ballot = read_sealed_ballot(tmp_path / "voter4")
     first_line = next(verify(ballot, 5, record, report).lines())
     assert first_line == 'Your vote for "Zozo" counts for Zoë Park.'
+
+
+@pytest.mark.parametrize(("is_weighted", "excess"), [(False, {"chair": 2}), (True, {})])
+def test_node_counts_duplicates_unless_weights_could_single_out_a_voter(
+    client, voters, is_weighted, excess
+):
+    name = f"board-{is_weighted}"
+    question = replace(CHAIR, seats=2, max=2)
+    ends_us = validation.timestamp(client.cluster_clock() + timedelta(days=1), "").ToMicroseconds()
+    definition = Definition(
+        "Board", (question,), ("staff",), ends_us, close_by_hand=True, weighted=is_weighted
+    )
+    client.put_draft(name, definition)
+    client.announce_election(name, definition)
+    for voter, answer in zip(NAMES, ([0, "anne"], [0, "anne"], ["Mickey"]), strict=False):
+        client.cast_vote(name, [answer], by=voters[voter])
+    client.close_election(name)
+    client.wait_results(name)
+    client.review_write_ins(name, {"chair": {"anne": "Ann"}})
+
+    assert client.get_results(name).excess_votes == excess
+    [result] = find_publication(client, name).results
+    assert (result.write_ins.void, result.write_ins.excess) == (3, excess.get("chair"))

@@ -92,6 +92,7 @@ class ElectionsApi(ClientBase):
             write_ins=dict(response.write_ins),
             unlike_votes=unlike_votes,
             unlike_at_most=response.unlike_at_most,
+            excess_votes=dict(response.excess_votes),
         )
 
     def list_elections(

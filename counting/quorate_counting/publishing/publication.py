@@ -216,7 +216,8 @@ class Publication:
         results = list(self.results)
         for index, question in enumerate(self.definition.questions):
             if question.id in write_ins:
-                results[index] = Result.from_json(question, json.loads(write_ins[question.id]))
+                recounted = Result.from_json(question, json.loads(write_ins[question.id]))
+                results[index] = _with_emptied(recounted, signed=results[index])
         return replace(self, results=tuple(results), recounts=tuple(sorted(write_ins.items())))
 
     def with_unlike(
@@ -226,6 +227,13 @@ class Publication:
         results = (
             result.with_unlike(question, votes_by_id.get(question.id, {}), at_most=at_most)
             for question, result in self.counted
+        )
+        return replace(self, results=tuple(results))
+
+    def with_excess(self, votes_by_id: Mapping[str, int]) -> "Publication":
+        """Return the publication with each question's `WriteIns.excess`, as far as it is known."""
+        results = (
+            result.with_excess(votes_by_id.get(question.id)) for question, result in self.counted
         )
         return replace(self, results=tuple(results))
 
@@ -336,3 +344,11 @@ class Publication:
         """Each question with its result. Accepted write-ins are among the question's choices."""
         pairs = zip(self.definition.questions, self.results, strict=True)
         return [(with_new_names(question, result), result) for question, result in pairs]
+
+
+def _with_emptied(recounted: Result, *, signed: Result) -> Result:
+    """Return a reviewed result with `WriteIns.emptied`, so that spoilt papers keep their name."""
+    if recounted.write_ins is None:
+        return recounted
+    write_ins = replace(recounted.write_ins, emptied=recounted.void - signed.void)
+    return replace(recounted, write_ins=write_ins)

@@ -442,12 +442,15 @@ class CountWording:
         """Yield the void and the withheld votes, as far as there are any."""
         result = self.result
         gettext = self.gettext
-        if result.void:
-            # After a withdrawal or a review, void ballots may also be those that are left empty.
-            has_void_write_ins = result.write_ins and result.write_ins.void
-            is_spoilt = self._has_paper and not (result.withdrawn or has_void_write_ins)
-            void = gettext("{} spoilt") if is_spoilt else gettext("{} void")
-            yield void.format(self.figure(result.void))
+        emptied = result.write_ins.emptied if result.write_ins else 0
+        # After a withdrawal, void ballots may also be those that are left empty.
+        spoilt = result.void - emptied if self._has_paper and not result.withdrawn else 0
+        if spoilt:
+            yield gettext("{} spoilt").format(self.figure(spoilt))
+            if emptied:
+                yield gettext("{} void after the review").format(self.figure(emptied))
+        elif result.void:
+            yield gettext("{} void").format(self.figure(result.void))
         if result.withheld:
             yield gettext("{} withheld").format(self.withheld())
 

@@ -4,6 +4,7 @@ from collections.abc import Iterator, Sequence
 
 from quorate_counting.publishing.sentences import CountWording
 from quorate_counting.result import WriteIns, sort_by_votes
+from quorate_counting.write_ins import can_have_excess
 
 
 def describe_write_ins(words: CountWording) -> Iterator[str]:
@@ -52,7 +53,27 @@ def warn_of_review(words: CountWording) -> Iterator[str]:
 
 
 def _describe_void(words: CountWording, write_ins: WriteIns) -> str:
-    return words.gettext("Void write-in votes: {}.").format(words.figure(write_ins.void))
+    total = words.gettext("Void write-in votes: {}.").format(words.figure(write_ins.void))
+    return " ".join([total, *_explain_void(words, write_ins)])
+
+
+def _explain_void(words: CountWording, write_ins: WriteIns) -> Iterator[str]:
+    """Yield why write-in votes are void, with the figures if they are known."""
+    gettext = words.gettext
+    is_cumulative = words.question.counting_method.cumulative
+    excess = write_ins.excess if can_have_excess(words.question) else 0
+    if excess is None:
+        if is_cumulative:
+            yield gettext("They were declared invalid, or exceeded the limit for one candidate.")
+        else:
+            yield gettext("They were declared invalid, or named a person twice on one ballot.")
+        return
+    if invalid := write_ins.void - excess:
+        yield gettext("Declared invalid in the review: {}.").format(words.figure(invalid))
+    if excess and is_cumulative:
+        yield gettext("Above the limit for one candidate: {}.").format(words.figure(excess))
+    elif excess:
+        yield gettext("Duplicates of a name on the same ballot: {}.").format(words.figure(excess))
 
 
 def _list_votes(words: CountWording, votes: Sequence[int], *, at_most: bool = False) -> str:

@@ -5,21 +5,26 @@ audit log has the spellings, and only the ballots have their votes.
 
 Rule 1: deleting the ballots does not end the warning. Its figures become upper bounds.
 Rule 2: a review never changes, so a node works on it once, however many ask.
+Rule 3: the same ballots give the void votes that exceed what one person may get. That figure is
+left out if the ballots are gone, and for weights in an ordinary election, where it could single out
+a voter. A secret ballot's record has it anyway.
 """
 
 import asyncio
+from collections import defaultdict
 from collections.abc import Sequence
 from functools import partial
 from typing import NamedTuple
 
 from quorate_counting.result import Result
+from quorate_counting.write_ins import can_have_excess, count_excess
 from quorate_node.application.queries import ElectionView
 from quorate_node.application.write_ins import WriteInReviews
 from quorate_node.sealed.record.blobs import StoreError
 from quorate_proto.signing.encoding import FieldReader, from_json
 from quorate_record.formats.audit_log import read as read_row
 from quorate_record.resemblance import find_unlike
-from quorate_record.write_in_review import Review, read_review
+from quorate_record.write_in_review import QuestionReview, Review, read_review
 from quorate_replication import Elections, NotCommitted, Replica
 from quorate_replication.state.audit_log import FrozenAuditLog
 from quorate_replication.state.commands.sealed_audit import history_of
@@ -34,10 +39,14 @@ class NameVotes(NamedTuple):
 
 
 class Unlike(NamedTuple):
-    """All such votes of an election. With `at_most`, they are upper bounds."""
+    """All such votes of an election. With `at_most`, they are upper bounds.
+
+    `excess` has pairs of a question's id and its `WriteIns.excess` (rule 3).
+    """
 
     votes: Sequence[NameVotes] = ()
     at_most: bool = False
+    excess: Sequence[tuple[str, int]] = ()
 
 
 class _UnlikeSpellings(NamedTuple):
@@ -75,19 +84,29 @@ class UnlikeQueries:
         review = await self._read_review(view)
         groups = await asyncio.to_thread(_group_unlike, view, review)
         are_exact = all(group.is_exact for group in groups)
-        if are_exact or view.deleted_us is not None:
-            bounds = [
-                NameVotes(group.question_id, group.name, group.most_votes) for group in groups
-            ]
+        bounds = [NameVotes(group.question_id, group.name, group.most_votes) for group in groups]
+        unexplained = await asyncio.to_thread(_find_unexplained, view, review)
+        if view.deleted_us is not None or (are_exact and not unexplained):
             return Unlike(bounds, at_most=not are_exact)
 
-        spellings = await self._reviews.spellings_of(view)
-        votes_of = {(entry.question_id, entry.spelling): entry.votes for entry in spellings}
+        try:
+            spellings = await self._reviews.spellings_of(view)
+        except StoreError:
+            if not are_exact:
+                raise
+            return Unlike(bounds)  # a result must not be held up for the reasons of void votes
+        votes_of = defaultdict[str, dict[str, int]](dict)
+        for entry in spellings:
+            votes_of[entry.question_id][entry.spelling] = entry.votes
         exact = list[NameVotes]()
         for group in groups:
-            votes = sum(votes_of[group.question_id, spelling] for spelling in group.spellings)
+            votes = sum(votes_of[group.question_id][spelling] for spelling in group.spellings)
             exact.append(NameVotes(group.question_id, group.name, votes))
-        return Unlike(exact)
+        excess = list[tuple[str, int]]()
+        for reviewed, result in unexplained:
+            votes = count_excess(result, dict(reviewed.accepted), votes_of[reviewed.question])
+            excess.append((reviewed.question, votes))
+        return Unlike(exact, excess=excess)
 
     async def _read_review(self, view: ElectionView) -> Review:
         if view.box.e:
@@ -110,6 +129,22 @@ def _plain_review(name: str, audit_log: FrozenAuditLog) -> Review:
             if row.payload.get("name") == name:
                 review = read_review(FieldReader(row.payload))
     return review
+
+
+def _find_unexplained(view: ElectionView, review: Review) -> list[tuple[QuestionReview, Result]]:
+    """Return the reviewed questions whose void votes may have two reasons (rule 3)."""
+    question_by_id = {question.id: question for question in view.terms.questions}
+    unexplained = list[tuple[QuestionReview, Result]]()
+    for entry in review:
+        question = question_by_id[entry.question]
+        if not can_have_excess(question):
+            continue
+        if not view.box.e and view.terms.is_weighted(question):
+            continue
+        result = Result.from_json(question, from_json(entry.result))
+        if result.write_ins and result.write_ins.void:
+            unexplained.append((entry, result))
+    return unexplained
 
 
 def _group_unlike(view: ElectionView, review: Review) -> list[_UnlikeSpellings]:

@@ -460,6 +460,7 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
             if lookup.write_ins:
                 unlike = await self._application.unlike.find(lookup.view, call_timeout(context))
                 reply.unlike_at_most = unlike.at_most
+                reply.excess_votes.update(dict(unlike.excess))
                 for question_id, name, votes in unlike.votes:
                     reply.unlike_votes.add(question_id=question_id, name=name, votes=votes)
             choices = (*lookup.view.choices, *lookup.new_names)

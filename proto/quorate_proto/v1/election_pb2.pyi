@@ -1433,6 +1433,26 @@ class GetResultsResponse(_message.Message):
         def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
         def WhichOneof(self, oneof_group: _Never) -> None: ...
 
+    @_typing.final
+    class ExcessVotesEntry(_message.Message):
+        DESCRIPTOR: _descriptor.Descriptor
+
+        KEY_FIELD_NUMBER: _builtins.int
+        VALUE_FIELD_NUMBER: _builtins.int
+        key: _builtins.str
+        value: _builtins.int
+        def __init__(
+            self,
+            *,
+            key: _builtins.str = ...,
+            value: _builtins.int = ...,
+        ) -> None: ...
+        _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+        def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+        _ClearFieldArgType: _TypeAlias = _typing.Literal["key", b"key", "value", b"value"]  # noqa: Y015
+        def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+        def WhichOneof(self, oneof_group: _Never) -> None: ...
+
     OUTCOME_FIELD_NUMBER: _builtins.int
     COUNTS_FIELD_NUMBER: _builtins.int
     ANNULLED_BECAUSE_FIELD_NUMBER: _builtins.int
@@ -1442,6 +1462,7 @@ class GetResultsResponse(_message.Message):
     WRITE_INS_FIELD_NUMBER: _builtins.int
     UNLIKE_VOTES_FIELD_NUMBER: _builtins.int
     UNLIKE_AT_MOST_FIELD_NUMBER: _builtins.int
+    EXCESS_VOTES_FIELD_NUMBER: _builtins.int
     outcome: Global___GetResultsOutcome.ValueType
     annulled_because: _builtins.str
     """the officer's reason, if it is annulled"""
@@ -1478,6 +1499,12 @@ class GetResultsResponse(_message.Message):
         them from the audit log and the ballots; no hash covers them.
         """
 
+    @_builtins.property
+    def excess_votes(self) -> _containers.ScalarMap[_builtins.str, _builtins.int]:
+        """By question id, the void write-in votes that exceed what one person may get, such as a name given twice. The
+        review declared the others invalid. No hash covers them. A question may be missing, as after a deletion.
+        """
+
     def __init__(
         self,
         *,
@@ -1490,10 +1517,11 @@ class GetResultsResponse(_message.Message):
         write_ins: _abc.Mapping[_builtins.str, _builtins.bytes] | None = ...,
         unlike_votes: _abc.Iterable[Global___UnlikeVotes] | None = ...,
         unlike_at_most: _builtins.bool = ...,
+        excess_votes: _abc.Mapping[_builtins.str, _builtins.int] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["annulled_because", b"annulled_because", "casting_votes", b"casting_votes", "counts", b"counts", "outcome", b"outcome", "result", b"result", "unlike_at_most", b"unlike_at_most", "unlike_votes", b"unlike_votes", "waits_for", b"waits_for", "write_ins", b"write_ins"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["annulled_because", b"annulled_because", "casting_votes", b"casting_votes", "counts", b"counts", "excess_votes", b"excess_votes", "outcome", b"outcome", "result", b"result", "unlike_at_most", b"unlike_at_most", "unlike_votes", b"unlike_votes", "waits_for", b"waits_for", "write_ins", b"write_ins"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

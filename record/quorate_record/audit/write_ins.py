@@ -8,7 +8,7 @@ from collections.abc import Callable, Sequence
 
 from quorate_counting.questions import Question
 from quorate_counting.result import Result, WriteIns
-from quorate_counting.write_ins import CountInput, list_spellings, with_new_names
+from quorate_counting.write_ins import CountInput, count_excess, list_spellings, with_new_names
 from quorate_proto.signing.encoding import from_json
 from quorate_record.audit.report import Report, ReviewedSpelling
 from quorate_record.formats import archive, tally
@@ -75,6 +75,7 @@ def _report_question(
             "but the review treats them as two people.",
             first=True,
         )
+    result = result.with_excess(count_excess(result, accepted, votes_by_spelling))
     return result.with_unlike(extended, count_unlike(question.choices, accepted, votes_by_spelling))
 
 
@@ -94,4 +95,7 @@ def describe_write_ins(
     moves = zip(question.choices, write_ins.moved, strict=True)
     parts = [f"{format_count(votes)} moved to {name}" for name, votes in moves if votes]
     parts.append(f"{format_count(write_ins.void)} voided")
+    if write_ins.excess:
+        reason = "above the limit" if question.counting_method.cumulative else "duplicates"
+        parts.append(f"{format_count(write_ins.excess)} of those as {reason}")
     return f"{total} ({', '.join(parts)})"

@@ -4,6 +4,7 @@
 import { findLookAlikes } from "../audit/resemblance.js";
 import { sortByAmount, sum } from "../counting/seats.js";
 import { choiceName } from "../form/rules.js";
+import { isCumulative } from "../formats/questions.js";
 import { make, verbatim } from "../ui/dom.js";
 import { _, live, localized, withName } from "../ui/i18n.js";
 
@@ -44,9 +45,28 @@ export function writeInLines(question, { ties = [], write_ins: { moved, names, v
   ].filter(Boolean);
   return [
     sum(gains) > 0n && make("p", {}, withName(({ name }) => _("Write-in votes counted after the review: {}.", name), () => listVotes(gains))),
-    voided > 0n && make("p", {}, live(() => _("Void write-in votes: {}.", format(voided)))),
+    voided > 0n && make("p", {}, live(() => describeVoid(question, voided, spellings, format))),
     warnings.length > 0 && make("div", { class: "note warn" }, warnings.map((warning) => make("p", {}, warning))),
   ];
+}
+
+/**
+ * Return the void write-in votes, and why they are void.
+ *
+ * @param {import("../formats/questions.js").Question} question
+ * @param {bigint} voided
+ * @param {Spelling[]} spellings
+ * @param {Format} format
+ */
+function describeVoid(question, voided, spellings, format) {
+  const invalidSpellings = spellings.filter((spelling) => !spelling.name);
+  const invalid = sum(invalidSpellings.map((spelling) => spelling.votes));
+  const excess = voided - invalid;
+  const sentences = [_("Void write-in votes: {}.", format(voided))];
+  if (invalid > 0n) sentences.push(_("Declared invalid in the review: {}.", format(invalid)));
+  if (excess > 0n && isCumulative(question)) sentences.push(_("Above the limit for one candidate: {}.", format(excess)));
+  else if (excess > 0n) sentences.push(_("Duplicates of a name on the same ballot: {}.", format(excess)));
+  return sentences.join(" ");
 }
 
 /** Return each spelling with its votes, and whom it counts for. @param {Spelling[]} spellings @param {Format} format */
