@@ -18,7 +18,8 @@ _MAX_NAME_CHARS = 320
 """An e-mail address may be that long."""
 _ORDINARY_ONLY = {
     "voters": Message(
-        "a secret ballot is for whole groups; choose groups, or an ordinary ballot",
+        "a secret ballot is for whole groups; choose an ordinary ballot, or move these members to "
+        "a group of their own, announce it with codes for this election alone, and move them back",
         code="voters-sealed",
     ),
     "roll_call": Message(
