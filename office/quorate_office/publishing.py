@@ -32,7 +32,6 @@ from quorate_counting.result import Result
 from quorate_counting.slate import Slate
 from quorate_counting.write_ins import answer_with_votes, reviewed_votes
 from quorate_office.accepted_names import accepted_names
-from quorate_office.elections.roll_call import RollCall
 from quorate_office.i18n import (
     SOURCE_LANGUAGE,
     USUAL_CONVENTIONS,
@@ -52,6 +51,7 @@ from quorate_office.results import (
     find_publication,
     read_publication,
 )
+from quorate_office.roll_call import RollCall
 from quorate_proto.signing.encoding import FieldReader, from_json, to_base64
 from quorate_record.audit.audit import audit
 from quorate_record.audit.reader import Record

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sentences import format_weight, untranslated
 from quorate_office.answer_lines import answer_line
-from quorate_office.elections.roll_call import Entry, RollCall
+from quorate_office.roll_call import Entry, RollCall
 
 
 def roll_call_lines(roll_call: RollCall, publication: Publication) -> Iterator[str]:

@@ -20,7 +20,6 @@ from quorate_counting.publishing.verdict import announcement, quorum_reasons
 from quorate_counting.questions import Question
 from quorate_counting.result import Result
 from quorate_office.agenda_numbers import vote_numbers
-from quorate_office.elections.roll_call import RollCall
 from quorate_office.i18n import USUAL_CONVENTIONS, Conventions, format_time, translations
 from quorate_office.letters.agenda import AgendaItem, one_line
 from quorate_office.letters.mailing import Mailing, local_time
@@ -28,6 +27,7 @@ from quorate_office.letters.meeting_changes import Passage
 from quorate_office.letters.wording import Wording
 from quorate_office.named_votes import describe_roll_call
 from quorate_office.publishing import describe_irregularities, find_publication
+from quorate_office.roll_call import RollCall
 from quorate_office.sealed.restored import REASON
 
 FOOTER_LINES = 2

@@ -23,7 +23,6 @@ from quorate_client.errors import local_error
 from quorate_counting.definition import LASTING_CODES, Definition
 from quorate_counting.publishing.publication import Publication
 from quorate_office.election_toml import read_election_file
-from quorate_office.elections.roll_call import RollCall
 from quorate_office.letters.annulled import describe_annulled
 from quorate_office.letters.mailing import (
     LetterElection,
@@ -41,6 +40,7 @@ from quorate_office.publishing import fetch_publication
 from quorate_office.refusal import require_no_paper_awaited, require_reviewed
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.directory import Directory
+from quorate_office.roll_call import RollCall
 from quorate_office.rounds import with_rounds
 from quorate_proto.signing.encoding import from_json
 from quorate_proto.v1.election_pb2 import Election

@@ -16,7 +16,6 @@ from quorate_common.messages import Message
 from quorate_counting.display import visible
 from quorate_counting.publishing.other_rounds import describe_rounds
 from quorate_counting.publishing.publication import Publication
-from quorate_office.elections.roll_call import RollCall
 from quorate_office.i18n import translations
 from quorate_office.letters.mailing import LetterElection, Mailing
 from quorate_office.letters.meeting_changes import Passage
@@ -30,6 +29,7 @@ from quorate_office.organisation.colour import USUAL_COLOUR
 from quorate_office.organisation.mail_account import SettingError, check_line
 from quorate_office.roll.credentials import Letter
 from quorate_office.roll.links import checking_link
+from quorate_office.roll_call import RollCall
 from quorate_proto.signing.codes import format_code
 
 MAX_SUBJECT_CHARS = 200
