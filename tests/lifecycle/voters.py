@@ -188,9 +188,13 @@ class Voter:
         if election.is_sealed:
             return [self._seal(election, answer)]
         _, page = self._request(f"/ballot?name={election.name}")
-        if CHECK not in page:
+        if "data-answer" in page:  # each answer is a button that leads to the review
+            [form] = [form for form in Reader(page).forms if form.action == "/review"]
+            _, review_page = self._request(form.action, form.fields | fields)
+        elif CHECK in page:
+            _, review_page = self._press(page, CHECK, fields)
+        else:
             return []
-        _, review_page = self._press(page, CHECK, fields)
         return [partial(self._cast_reviewed, review_page)]
 
     def can_cast(self, election, choice):

@@ -427,7 +427,7 @@ class Desk(CommandLine):
         self._open("/paper/count", name=election.name)
         asked = {
             "share": self._share(election, paper.weight),
-            "member": str(self.world.entry(paper.member)["number"]),
+            "member": str(self._number_on_paper(election, paper.member)),
         }
         if 'id="typing"' in self._html:
             self._send("/paper/add", answer, if_asked=asked)
@@ -465,6 +465,16 @@ class Desk(CommandLine):
     def move_meeting(self, meeting, starts):
         self._open("/meeting/settings", name=meeting.name)
         self._send("/meeting/settings", {"starts": starts})
+
+    def _number_on_paper(self, election, member):
+        """Return a member's number in a roll call. Only a meeting keeps the roll's numbers."""
+        listed = self.world.entry(member)
+        if election.meeting or not election.is_roll_call:
+            return listed["number"]
+        client = self.world.installation.client
+        electorate = client.get_election(election.name).electorate
+        [entry] = client.list_entries(electorate, names=[listed["login_id"]])
+        return entry.number
 
     def check_in(self, meeting, people, *, present):
         self._open("/meeting/door", name=meeting.name)

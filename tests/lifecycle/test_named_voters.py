@@ -1,0 +1,121 @@
+"""An officer names an election's voters in its file, with real nodes, commands and pages."""
+
+import csv
+from contextlib import closing
+from datetime import timedelta
+
+import pytest
+
+from lifecycle.installation import RefusedError
+from lifecycle.results import words_of
+from lifecycle.world import World
+from quorate_client import ActionOutcome
+from quorate_office.elections import drafting
+from quorate_office.roll.credentials import codes_in
+
+pytestmark = pytest.mark.long
+
+MEMBERS = """\
+Name,Email,Group
+Ann Archer,ann@members.test,north
+Ann Archer,ann2@members.test,south
+Ben Bold,ben@members.test,north
+Cyn Cole,cyn@members.test,south
+Dee Dunn,dee@members.test,south
+"""
+CHAIR = """\
+[[questions]]
+text = "Who shall chair?"
+choices = ["Oak", "Elm", "Fir"]
+majority = { more_than = "1/2" }
+"""
+
+
+class Office:
+    def __init__(self, world):
+        self.world = world
+        self.installation = world.installation
+        self.folder = world.installation.folder
+        self.run = world.installation.run
+        members = self.folder / "members.csv"
+        members.write_text(MEMBERS)
+        self.run("roll", "import", members, "--codes=letters.csv", "--yes")
+
+    def draft(self, voters, settings=""):
+        ends = (self.world.now + timedelta(days=3)).isoformat()
+        head = f'name = "chair"\ntitle = "Chair"\nsealed = false\nends = {ends}\n'
+        file = self.folder / "chair.toml"
+        file.write_text(f"{head}voters = {voters}\n{settings}\n{CHAIR}")
+        return self.installation.run_json("election", "draft", file)
+
+    def voters_of(self, name):
+        return self.installation.run_json("election", "show", name)["voters"]
+
+    def kept_voters(self):
+        return codes_in(self.folder).store.query("SELECT login FROM draft_voters ORDER BY 1")
+
+    def vote(self, name, choices):
+        self.run("election", "codes", name, f"--output={name}.csv")
+        with (self.folder / f"{name}.csv").open(encoding="utf-8-sig", newline="") as file:
+            codes = [row["code"] for row in csv.DictReader(file)]
+        client = self.installation.client
+        for code, choice in zip(codes, choices, strict=True):
+            assert client.cast_ballot(name, choice, by=client.voter_by_code(code=code))
+
+
+@pytest.fixture
+def office():
+    with closing(World()) as world:
+        world.start(lambda _: None)
+        yield Office(world)
+
+
+def test_draft_takes_only_clear_names_and_loses_members_who_leave(office):
+    client = office.installation.client
+    for voters, reason in (
+        (["Zed Zorn"], "not on the member list; correct the name"),
+        (["Ben Blod"], "perhaps you mean 'Ben Bold'"),
+        (["Ann Archer"], "fits several members; write { login = "),
+        (["Ben Bold", "ben@members.test"], "among the voters twice"),
+    ):
+        with pytest.raises(RefusedError, match=reason):
+            office.draft(voters)
+    assert list(client.list_drafts()) == []
+
+    office.draft(["Dee Dunn"])
+    office.run("roll", "remove", "Dee Dunn")
+    with pytest.raises(RefusedError, match="has no voters"):
+        office.run("election", "announce", "chair", "--yes")
+
+    assert office.draft('[{ login = "Ann Archer" }, "Ben Bold", "Cyn Cole"]')["outcome"] == "DONE"
+    seen = client.get_draft("chair").definition_hash
+    codes = codes_in(office.folder)
+    unseen = drafting.announce(client, "chair", seen, codes=codes, seen_voters=["Dee Dunn"])
+    assert unseen.outcome == ActionOutcome.DRAFT_CHANGED
+
+    office.run("roll", "erase", "Cyn Cole", "--codes=letters.csv", "--yes")
+    assert office.kept_voters() == [("Ann Archer",), ("Ben Bold",)]
+    office.run("election", "announce", "chair", "--yes")
+    assert office.voters_of("chair") == ["Ann Archer", "Ben Bold"]
+    assert office.kept_voters() == []
+    assert "Archer" not in str(client.read_audit_log().actions)
+
+
+@pytest.mark.extended
+def test_run_off_keeps_the_voters_and_a_latecomer_from_any_group(office):
+    office.draft(["ann2@members.test", "Ben Bold"], "roll_call = true\nclose_when_all_voted = true")
+    office.run("election", "announce", "chair", "--yes")
+    browser = office.installation.browser
+    assert "Cyn Cole" not in words_of(browser.get("/election/voters?name=chair").text)
+    assert "Cyn Cole" in words_of(browser.get("/election/voters?name=chair&q=cyn").text)
+    office.run("election", "admit", "chair", "Cyn Cole", "--yes")
+    office.vote("chair", ["Oak", "Elm", "Fir"])
+    assert "Fir (1)\n    Cyn Cole" in office.run("election", "result", "chair", "--wait")
+
+    office.run("election", "runoff", "chair", "--for=2d", "--yes")
+    assert office.voters_of("chair-runoff") == ["Ann Archer (2)", "Ben Bold", "Cyn Cole"]
+
+    office.run("election", "delete", "chair", "--yes")
+    assert "The names were deleted" in office.run("election", "result", "chair")
+    with pytest.raises(RefusedError, match="were deleted with its ballots"):
+        office.run("election", "runoff", "chair", "--name=again", "--for=2d", "--yes")
