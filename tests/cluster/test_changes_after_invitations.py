@@ -235,7 +235,7 @@ MEETING_CHANGES = {
         steps=["move"],
         link="21 March 2040",
         mail=("correction", "21 March 2040"),
-        paper="Changes",
+        paper="21 March 2040",
     ),
     "cancelled": Change(
         actions=["meeting"],
@@ -270,7 +270,7 @@ MEETING_CHANGES = {
     ),
     "vote removed": Change(
         actions=["meeting-vote"],
-        steps=["meeting add NAME 'Sell the shed?'", "meeting remove NAME 1 --yes"],
+        steps=["meeting add NAME 'Sell the shed?'", "meeting remove NAME 1"],
         link="Sell the shed?",
         mail=("correction", "No longer on the agenda"),
         paper="Sell the shed?",
@@ -280,7 +280,7 @@ MEETING_CHANGES = {
         question=MOTION,
         steps=[*HOLD, "meeting hands NAME 1 --for 3 --against 2 --abstain 0 --yes", END],
         link="Adopted",
-        mail=("results", "adopted"),
+        mail=("results", "Adopted"),
         paper="show of hands",
     ),
     "vote annulled": Change(

@@ -15,6 +15,7 @@ import pytest
 from quorate_cli.main import main
 from quorate_client import Client, ElectionState, Profile
 from support.browsers.web_app import web_app
+from support.clubs.electorates import announce_file
 from support.nodes.cluster import LocalCluster, eventually
 from support.pages.scriptless_voter import Shown, Visitor
 from support.services.mail_server import MailServer, text_of
@@ -78,7 +79,7 @@ class Club:
             name=name, title=title, ends=ends, settings=settings, question=question
         )
         Path(f"{name}.toml").write_text(text)
-        self.run(f"election announce {name}.toml --yes")
+        announce_file(self.client, Path(f"{name}.toml").absolute())
 
     def plan(self, name: str, settings: str = USUAL, question: str = MOTION, day: int = 14) -> None:
         """Create a meeting with one vote, or replace its terms."""

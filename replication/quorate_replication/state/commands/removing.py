@@ -16,7 +16,7 @@ def record_election(state: StateStore, election: Election, reason: str, batch: p
     """Record an annulment. A meeting's vote needs none, since it stays on the agenda."""
     if batch.version < DataFormat.V9 or state.meetings.of_vote(election.name) is not None:
         return
-    summary = state.summary_of(election)
+    summary = election.box.summary(election.name, election.end_us)
     terms = summary.terms()
     removal = Removal(
         name=election.name,
