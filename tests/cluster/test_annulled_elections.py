@@ -50,6 +50,17 @@ def test_election_that_is_announced_again_unchanged_invites_everybody_again(club
         assert club.mail("cancellation", "again").keys() == set(MEMBERS)
 
 
+def test_election_announced_again_without_a_cancellation_sends_the_new_codes(club):
+    club.announce("twice")
+    club.invite("twice")
+    first_code = club.codes["twice", "Ada"]
+    annul(club, "twice")
+    club.announce("twice")
+    club.invite("twice")
+    assert club.codes["twice", "Ada"] != first_code
+    club.vote("twice", "Ada", "Ann")
+
+
 def test_cancellation_is_refused_if_nobody_was_invited(club):
     club.announce("quiet")
     assert "not been told" not in annul(club, "quiet")

@@ -132,14 +132,14 @@ ELECTION_CHANGES = {
     ),
     "member admitted": Change(
         actions=["roll"],
-        steps=["election admit NAME Zed --new --yes", "roll remove Zed --yes"],
+        steps=["election admit NAME Zed --new --yes", "roll remove Zed"],
         link="Who shall chair?",
         mail=("results", "1 member was added after the announcement"),
         paper="1 member was added after the announcement",
     ),
     "code replaced": Change(
         actions=["roll"],
-        steps=["election replace-code NAME Ada --yes"],
+        steps=["election replace-code NAME Ada"],
         link=UNKNOWN_CODE,
         mail=("results", "1 code was replaced"),
         paper="1 code was replaced",
@@ -184,8 +184,8 @@ ELECTION_CHANGES = {
         question=CHAIR + '\nties = "lot"',
         steps=["Bo votes Ann", "Cal votes Ben", "finish"],
         link="See the result",
-        mail=("results", "by lot"),
-        paper="by lot",
+        mail=("results", "lot"),
+        paper="lot",
     ),
     "write-ins reviewed": Change(
         actions=["write-ins"],
@@ -281,7 +281,7 @@ MEETING_CHANGES = {
         steps=[*HOLD, "meeting hands NAME 1 --for 3 --against 2 --abstain 0 --yes", END],
         link="Adopted",
         mail=("results", "Adopted"),
-        paper="show of hands",
+        paper="Show of hands",
     ),
     "vote annulled": Change(
         actions=["meeting-open", "annul"],
@@ -386,9 +386,9 @@ def take_step(club: Club, name: str, change: Change, step: str) -> None:
         club.await_result(name)
     elif step == "publish":
         club.client.wait_results(name)
-        club.run(f"election publish {name} --yes")
+        club.run(f"election publish {name}")
     elif step == "review":
-        club.client.review_write_ins(name, {"1": {"Zoe": "Zoe"}})
+        club.client.review_write_ins(name, {"q1": {"Zoe": "Zoe"}})
     elif step == "move":
         club.plan(name, change.settings, change.question, day=21)
     else:

@@ -59,7 +59,7 @@ def test_first_round_follows_its_runoffs_to_the_end(club):
 
     certificate = without_marks(ada.get("/certificate?name=board").text)
     for text in (first_page(), certificate, club.run("election result board")):
-        assert re.search("Result of the run-off “[^”]*Second”: Ben is elected", text)
+        assert re.search("Result of the run-off “Second: run-off”: Ben is elected", text)
         assert "Ann and Ben go to a run-off" not in text
     mail = club.mail("results", "board")["Ada"]
     assert "Ben is elected" in mail

@@ -11,6 +11,7 @@ from quorate_counting.publishing.corrections import (
     describe_dispute,
     describe_remarks,
 )
+from quorate_counting.publishing.other_rounds import describe_rounds
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sections import wording
 from quorate_counting.publishing.sentences import Translate
@@ -28,6 +29,7 @@ from quorate_office.letters.wording import Wording
 from quorate_office.named_votes import describe_roll_call
 from quorate_office.publishing import describe_irregularities, find_publication
 from quorate_office.roll_call import RollCall
+from quorate_office.rounds import with_later_rounds
 from quorate_office.sealed.restored import REASON
 
 FOOTER_LINES = 2
@@ -88,7 +90,10 @@ def _read_result(client: Client, number: str, vote: MeetingVote) -> ItemResult:
     if vote.state != VoteState.PUBLISHED:
         return item
     sealed = client.get_sealed_election(vote.name, e=vote.sealed) if vote.sealed else None
-    return item._replace(publication=find_publication(client, vote.name), sealed=sealed)
+    publication = find_publication(client, vote.name)
+    if publication is not None:
+        publication = with_later_rounds(client, publication)
+    return item._replace(publication=publication, sealed=sealed)
 
 
 def describe_results(items: Sequence[ItemResult], mailing: Mailing, language: str) -> list[Passage]:
@@ -115,6 +120,7 @@ def _counted(item: ItemResult, publication: Publication, gettext: Translate) -> 
         if len(publication.results) > 1:
             yield one_line(question.text)
         yield _outcome(publication, question, result, gettext)
+    yield from (note.text for note in describe_rounds(publication, gettext, one_line))
     if item.sealed:
         yield gettext("Secret vote") + "."
         yield from describe_irregularities(item.sealed, gettext)
