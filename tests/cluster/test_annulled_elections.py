@@ -82,7 +82,7 @@ def test_desk_offers_the_mail_and_the_letters_until_all_are_told(club):
     untold = "5 invited members have not been told"
     with officer_at_desk(Path.cwd()) as desk:
         desk.open("/election?name=removed")
-        assert untold in desk.press("Annul election", {"reason": REASON})
+        assert untold in desk.press("Annul election", {"reason": REASON, "sure": "yes"})
         assert "Title removed" in desk.open("/")
         assert REASON in desk.open("/mail?election=removed")
         desk.open("/letters?election=removed&who=everybody")

@@ -184,8 +184,8 @@ ELECTION_CHANGES = {
         question=CHAIR + '\nties = "lot"',
         steps=["Bo votes Ann", "Cal votes Ben", "finish"],
         link="See the result",
-        mail=("results", "lot"),
-        paper="lot",
+        mail=("results", "the lot decided a tie"),
+        paper="the lot decided a tie",
     ),
     "write-ins reviewed": Change(
         actions=["write-ins"],

@@ -16,7 +16,6 @@ from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH
 from quorate_office.code_count import count_in_folder
 from quorate_office.i18n import Edge
 from quorate_office.named_votes import find_roll_call
-from quorate_office.organisation.settings import Organisation
 from quorate_office.publishing import fetch_publication, with_tellers, write_certificate
 from quorate_office.rounds import with_rounds
 
@@ -84,7 +83,8 @@ def certificate(  # noqa: PLR0913 - one argument per option
             client, name, results, language=language_tag, format_end=format_end
         )
         publication = with_tellers(client, Path(), publication)
-        publication = with_rounds(client, publication, _result_page())
+        result_page = f"{stored.site.rstrip('/')}/result" if stored.site else ""
+        publication = with_rounds(client, publication, result_page)
         code_count = count_in_folder(client, Path(), name)
         profile = settings.profile()
         is_officer = profile.lab or bool(profile.officers)
@@ -103,9 +103,3 @@ def certificate(  # noqa: PLR0913 - one argument per option
     else:
         write_file(to, page, mode=None)
         console.print_note(f"written: {to}")
-
-
-def _result_page() -> str:
-    """Return the voting site's page for results, if this folder knows the site."""
-    site = Organisation.load(Path()).site
-    return f"{site.rstrip('/')}/result" if site else ""

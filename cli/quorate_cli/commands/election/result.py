@@ -91,6 +91,10 @@ def result(  # noqa: PLR0913 - as many ways to write it
         results = client.wait_results(name) if wait else client.get_results(name)
         require_available(results)
         publication = fetch_publication(client, name, results)
+        if form is Format.TABLE or form is Format.HTML:  # the others are the signed result alone
+            from quorate_office.rounds import with_rounds  # noqa: PLC0415 - only they need it
+
+            publication = with_rounds(client, publication)
         if form is Format.BLT or form is Format.ABIF:
             if client.get_election(name).HasField("delete_time"):
                 raise Deleted("For the result itself, leave out --format")
