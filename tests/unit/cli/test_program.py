@@ -355,7 +355,7 @@ def test_the_status_warns_of_certificates_that_end_soon(
         plan_cluster(nodes=1, client_port=7401), datetime.now(UTC) - timedelta(days=826)
     )
     write_cluster(tmp_path / "old", old)
-    monkeypatch.setattr(Client, "list_elections", lambda _client: [])
+    monkeypatch.setattr(Client, "list_elections", lambda _client, **_options: [])
     assert main(["status", "--cluster", str(tmp_path / "old")]) == 0
     assert "warning: the operator's certificate has expired, on " in capsys.readouterr().err
 

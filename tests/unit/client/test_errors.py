@@ -56,6 +56,7 @@ def test_the_package_exports_exactly_its_public_names() -> None:
         "InvalidRequest",
         "Listing",
         "LocalError",
+        "LoginId",
         "Meeting",
         "MeetingResult",
         "MeetingState",

@@ -175,7 +175,7 @@ def test_remark_that_is_the_latest_one_is_not_sent_again():
 @pytest.fixture
 def electorate(monkeypatch):
     """Stand in for the electorate of "agm", and for an empty member list."""
-    electorate = Mock(is_meeting=False, rules=SimpleNamespace(groups=("members",)))
+    electorate = Mock(is_meeting=False, rules=SimpleNamespace(groups=("members",), is_named=False))
     electorate.entries.return_value = []
     directory = Mock(**{"get.return_value": None, "similar.return_value": []})
     directory.search.return_value.members = []

@@ -41,7 +41,7 @@ def test_paper_and_both_majorities_are_read_and_written_back(tmp_path, value, se
         ('paper = "91d"', "", "at most 90 days"),
         ("", 'majority = { at_least = "2/3", by = "heads" }', 'line 11: .*"both"'),
         ("", 'majority = { by = "both" }\nweighted = false', "line 11: .*weighted = true"),
-        ("", "roll_call = true", "meeting's file"),
+        ("", "roll_call = true", "belongs to the election: above the first"),
     ],
 )
 def test_a_wrong_setting_is_explained(tmp_path, settings, question, error):

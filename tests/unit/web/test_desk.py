@@ -232,8 +232,9 @@ def test_a_definition_round_trips_through_the_form() -> None:
         if not METHODS[method].one_choice
     )
     flags = dict.fromkeys(election_form.FLAGS, True)
+    opens_us = ENDS_US - 60_000_000
     whole = Definition(
-        "All", several, ("a", "b"), ENDS_US, ENDS_US - 60_000_000, "officers", **flags
+        "All", several, ("a", "b"), ENDS_US, opens_us, "officers", codes="election", **flags
     )
     for definition in (whole, LUNCH):
         filled = election_form.fields_of("x", definition, "Europe/Berlin")

@@ -87,8 +87,8 @@ async def log_file(ctx: DeskContext) -> Response:
 
 
 async def _sealed_names(ctx: DeskContext) -> dict[str, str]:
-    elections = await ctx.client.list_elections(page_size=PAGE_SIZE, past_decisions=False)
-    return sealed_names(elections)
+    elections = ctx.client.list_elections(page_size=PAGE_SIZE, past_decisions=False)
+    return sealed_names([election async for election in elections])
 
 
 def _describe(action: AuditLogEntry) -> Text:
