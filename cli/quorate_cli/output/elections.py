@@ -12,9 +12,9 @@ from quorate_cli.output.times import format_iso, format_time
 from quorate_client import ElectionDetails, ElectionState, SealedTerms
 from quorate_client.api.clock import has_ended_early
 from quorate_client.validation import from_microseconds
+from quorate_counting.answer_words import elects_people
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES, MEMBERS, Definition
 from quorate_counting.details import ChoiceDetails
-from quorate_counting.people import elects_people
 from quorate_counting.publishing.rule_wording import (
     describe_reading,
     describe_rules,
@@ -133,8 +133,15 @@ def ballot_lines(
             entitled=entitled,
             weight_unit=definition.weight_unit,
         )
-        for sentence in rules + describe_tie_rule(question):
+        for sentence in rules + describe_tie_rule(question) + _describe_winners_word(question):
             yield f"   {sentence}"
+
+
+def _describe_winners_word(question: Question) -> list[str]:
+    if "elects_people" not in question.counting_method.options or question.default_option:
+        return []
+    word = "elected" if elects_people(question) else "chosen"
+    return [f'The result calls the winners "{word}" (elects_people).']
 
 
 def question_lines(number: int, question: Question) -> Iterator[str]:

@@ -143,6 +143,10 @@ CHOSEN = "Chosen: {}."
     [
         ("Where to?", ["The lake", "The hills", "Paris"], {}, CHOSEN),
         ("When?", ["14 March", "2 May"], {}, CHOSEN),
+        ("Where shall we meet?", ["Berlin", "Paris"], {}, CHOSEN),
+        ("Où dîner ?", ["Lyon", "Nantes"], {}, CHOSEN),
+        ("Which candidate shall chair?", ["Ann Lee", "Ben Bold"], {}, ELECTED),
+        ("Run-off: Chair?", ["Ann", "Ben"], {}, ELECTED),
         ("Wann?", ["14. März", "2. Mai"], {}, CHOSEN),
         ("Un nouveau toit ?", ["Oui", "Non"], {}, CHOSEN),
         ("Food for those who stay", ["Pizza", "Soup"], {"elects_people": False}, CHOSEN),
