@@ -26,9 +26,7 @@ def vote_numbers(meeting: Meeting) -> dict[str, str]:
     """Return each item's number, such as "2" or "2a", by its name."""
     numbers = dict[str, str]()
     whole_numbers = count(1)
-    for item in meeting.agenda:
-        if _is_follow_up(meeting, item.name) or _as_amendment(meeting, item.name):
-            continue
+    for item in main_items(meeting):
         inserted = _INSERTED.fullmatch(item.name.removeprefix(meeting.name))
         numbers[item.name] = inserted[1] if inserted else str(next(whole_numbers))
 
@@ -50,6 +48,39 @@ def amended_number(meeting: Meeting, name: str) -> str:
     """Return the number of the motion that a vote amends, or "" if it is no amendment."""
     amendment = _as_amendment(meeting, _original_name(name))
     return vote_numbers(meeting)[amendment["motion"]] if amendment else ""
+
+
+def amendments_to(meeting: Meeting, name: str) -> list[MeetingVote]:
+    """Return the amendments to a vote, or to the vote that it repeats, without their follow-ups."""
+    motion = _original_name(name) if _is_follow_up(meeting, name) else name
+    amendments = list[MeetingVote]()
+    for vote in meeting.votes:
+        parts = _as_amendment(meeting, vote.name)
+        if parts and parts["motion"] == motion:
+            amendments.append(vote)
+    return amendments
+
+
+def amended_motion(meeting: Meeting, name: str) -> MeetingVote | None:
+    """Return the motion that a vote amends, or its latest follow-up. None for no amendment."""
+    amendment = _as_amendment(meeting, _original_name(name))
+    return holdings_of(meeting, amendment["motion"])[-1] if amendment else None
+
+
+def holdings_of(meeting: Meeting, name: str) -> list[MeetingVote]:
+    """Return a vote's original and all its follow-ups, in the order in which they are held."""
+    original = _original_name(name) if _is_follow_up(meeting, name) else name
+    votes = [vote for vote in meeting.votes if original in {vote.name, _original_name(vote.name)}]
+    return sorted(votes, key=_order_of_holding)
+
+
+def main_items(meeting: Meeting) -> list[MeetingVote]:
+    """Return the agenda without its amendments and follow-ups."""
+    return [
+        item
+        for item in meeting.agenda
+        if not (_is_follow_up(meeting, item.name) or _as_amendment(meeting, item.name))
+    ]
 
 
 def _as_amendment(meeting: Meeting, name: str) -> re.Match[str] | None:

@@ -144,6 +144,8 @@ class MeetingTerms(_Document):
         codes: as in `Definition`, as are `audience` and `officers_see_voters`. They never change.
         paper: votes that open from now on take paper ballots. It needs an electorate.
         weight_unit: as in `Definition`.
+        roll_call: votes that are not secret are roll calls. It is copied into each draft, as
+            `weighted` is, and needs data format 9.
     """
 
     meeting_id: bytes
@@ -161,6 +163,7 @@ class MeetingTerms(_Document):
     officers_see_voters: bool = False
     paper: bool = False
     weight_unit: str = ""
+    roll_call: bool = False
 
     @property
     def needs_format_6(self) -> bool:
@@ -190,6 +193,7 @@ class MeetingTerms(_Document):
             "max_proxies": self.max_proxies,
             "paper": self.paper,
             "quorum": self.quorum.as_json() if self.quorum else None,
+            "roll_call": self.roll_call,
             "starts": self.starts_us,
             "weight_unit": self.weight_unit,
         }
@@ -226,6 +230,7 @@ class MeetingTerms(_Document):
             officers_see_voters=_read_flag(fields, "officers_see_voters"),
             paper=_read_flag(fields, "paper"),
             weight_unit=read_weight_unit(fields),
+            roll_call=_read_flag(fields, "roll_call"),
         )
         if terms.paper and not terms.has_electorate:
             raise fields.error("paper", "needs a meeting with `codes`")
@@ -287,7 +292,7 @@ class VoteDraft(_Document):
 
     def definition_by_hands(self, terms: MeetingTerms, held_us: int) -> Definition:
         """Return the definition of its election if it is a show of hands, held at this time."""
-        return replace(self.definition(terms, held_us), paper_s=0, by_hands=True)
+        return replace(self.definition(terms, held_us), paper_s=0, by_hands=True, roll_call=False)
 
     def _as_json(self) -> dict[str, object]:
         optional = {

@@ -194,9 +194,11 @@ def test_the_minutes_say_who_ran_the_meeting_and_how_each_vote_was_taken(owners)
         "Rejected: 700 yes, 300 no by shares; 5 yes, 6 no by heads. The majority by heads",
         "1 ballot was on paper. 1 voter was marked for paper, but their paper is missing.",
         (
-            "Yes: Ada Abel, Ben Bold, Cyn Cole, Dan Dunn, Jon Judd (represented by Gus Lawyer) "
-            "No: Eva East, Fay Ford, Kim Kerr (represented by Ben Bold) Abstain: Gil Gray "
-            "Spoilt: Ida Ives (on paper) Did not vote: Hal Hunt"
+            "Yes: Ada Abel (125.5 shares), Ben Bold (74.5 shares), Cyn Cole (100 shares), "
+            "Dan Dunn (50 shares), Jon Judd (300 shares, represented by Gus Lawyer) "
+            "No: Eva East (50 shares), Fay Ford (60 shares), "
+            "Kim Kerr (100 shares, represented by Ben Bold) Abstain: Gil Gray (40 shares) "
+            "Spoilt: Ida Ives (20 shares, on paper) Did not vote: Hal Hunt (80 shares)"
         ),
         "7. Allow bicycles in the yard? Annulled",
         "It replaces vote 7, which was annulled.",

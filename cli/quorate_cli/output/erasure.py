@@ -44,8 +44,8 @@ _IN_TABLES = {
     "meeting ends, or with `quorate mail forget MEETING`",
     "former_wordings": "an earlier wording of a meeting's vote has the name; it goes when the "
     "meeting's votes are deleted",
-    "meeting_notes": "a note or an earlier wording for a meeting's minutes has the name; edit the "
-    "note at the desk. Both go when the meeting's votes are deleted",
+    "meeting_notes": "a note or an earlier wording for a meeting's minutes has the name; edit it "
+    "at the desk, among the minutes' names and notes",
 }
 """The texts for those tables of a store that the officer cannot simply edit."""
 _KINDS_WITH_PATH = {Kind.FILE, Kind.STORED, Kind.UNSEARCHED, Kind.BACKUP_FILE}

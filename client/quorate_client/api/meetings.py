@@ -235,7 +235,9 @@ class MeetingsApi(RollApi, AdminApi):
 
         If the terms have an electorate, `change_electorate` writes its members.
         """
-        if terms.needs_format_6:  # an older node would call them invalid
+        if terms.roll_call:  # an older node would call these terms invalid
+            await self._check_format(DataFormat.V9)
+        elif terms.needs_format_6:
             await self._check_format(DataFormat.V6)
         fields = {
             "name": validation.text(name, "name"),

@@ -9,10 +9,12 @@ only by their numbers.
 | Task | Modules |
 |---|---|
 | Preparing | `changes`, `meeting_toml`, `file_import`, `agenda`, `weighting`, `settings_overview` |
+| Inheriting | `roll_calls`, `copying`, `rehearsal` |
 | Keys and codes | `meeting_key`, `codes` |
 | Absent members | `absence`, `proxy_requests`, `request_overview`, `rewording` |
 | The door | `members`, `door`, `door_lists`, `guests`, `walk_ins` |
 | Chairing | `chairing`, `votes`, `secret`, `hands`, `guards`, `overview`, `chair_overview` |
+| Amending | `amendments` |
 | Afterwards | `minutes`, `attendance`, `participants`, `audit` |
 
 A change that the cluster refuses raises `refusals.MeetingRefused`.

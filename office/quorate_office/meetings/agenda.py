@@ -5,6 +5,7 @@ from pathlib import Path
 from quorate_client import ActionOutcome, Client, Meeting, MeetingVote, VoteResult
 from quorate_client.errors import local_error
 from quorate_office.agenda_numbers import amendment_name
+from quorate_office.meetings.amendments import note_rewording
 from quorate_office.meetings.minutes_notes import forget_note
 from quorate_office.meetings.proxy_requests import follow_meeting
 from quorate_office.meetings.refusals import MeetingRefused, require
@@ -95,6 +96,7 @@ def reword_vote(  # noqa: PLR0913 - a vote, its place, and what the officer saw
         answers_checked=True,
     )
     require(result)
+    note_rewording(client, folder, meeting, vote, draft)
     follow_meeting(client, folder, meeting.name)
     keep_rule(client, meeting)
     return result

@@ -9,6 +9,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from itertools import chain
+from pathlib import Path
 from typing import NamedTuple
 
 from quorate_client import (
@@ -34,6 +35,7 @@ from quorate_counting.definition import LASTING_CODES
 from quorate_counting.questions import needs_format_8, needs_format_9
 from quorate_office.elections.drafting import election_or_empty
 from quorate_office.mail.mailings import take_up_invitation
+from quorate_office.meetings import roll_calls
 from quorate_office.meetings.codes import creating, follow_members
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.meetings.votes import is_unopened
@@ -107,6 +109,16 @@ def allow_paper(client: Client, meeting: Meeting, *, allowed: bool = True) -> No
     change_meeting(client, meeting.name, meeting, replace(meeting.terms, paper=allowed), {})
 
 
+def set_roll_call(client: Client, folder: Path, meeting: Meeting, *, roll_call: bool) -> bool:
+    """Switch the roll call of a meeting and its unopened votes. Return whether anything changed."""
+    terms = replace(meeting.terms, roll_call=roll_call)
+    # As if the setting were new, so that a repeat finishes what an interruption has left.
+    before = replace(meeting, terms=replace(terms, roll_call=not roll_call))
+    drafts = roll_calls.follow_terms(before, {}, roll_call=roll_call)
+    take_up_invitation(client, folder, meeting)
+    return bool(change_meeting(client, meeting.name, meeting, terms, drafts))
+
+
 def change_terms(
     client: Client, codes: CodeList, meeting: Meeting, wanted: MeetingTerms
 ) -> Changed:
@@ -123,14 +135,15 @@ def change_terms(
         drafts = {}
     else:
         drafts = follow_rule(meeting, weighted=terms.weighted)
+    reweighted = list(drafts.values())
+    drafts = roll_calls.follow_terms(meeting, drafts, roll_call=terms.roll_call)
     take_up_invitation(client, codes.store.folder, meeting)
     warnings_by_name = change_meeting(client, meeting.name, meeting, terms, drafts)
     follow_members(client, codes, replace(meeting, terms=terms))
 
     distinct_warnings = list(dict.fromkeys(chain(*warnings_by_name.values())))
     withholds = any(
-        sorts_by_weight(meeting, draft) and not draft.count_every_ballot
-        for draft in drafts.values()
+        sorts_by_weight(meeting, draft) and not draft.count_every_ballot for draft in reweighted
     )
     return Changed(distinct_warnings, withholds)
 

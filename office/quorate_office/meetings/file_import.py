@@ -14,7 +14,8 @@ from quorate_client import Client, LocalError, Meeting, MeetingState, MeetingVot
 from quorate_counting.definition import LASTING_CODES
 from quorate_office.agenda_numbers import renumbering_warning
 from quorate_office.letters.proxy_form import wording_digest
-from quorate_office.meetings import weighting
+from quorate_office.meetings import roll_calls, weighting
+from quorate_office.meetings.amendments import note_rewording
 from quorate_office.meetings.changes import change_meeting, with_access_of
 from quorate_office.meetings.codes import creating, follow_members
 from quorate_office.meetings.meeting_toml import WrittenMeeting
@@ -67,17 +68,20 @@ def save_meeting(
     if written.terms.weighted is False:
         drafts = _stating_one_vote_each(known, drafts)
     if known is not None:
+        in_file = drafts
         if not replaces:
             _refuse_differences(known, terms, drafts)
         elif terms.weighted != known.terms.weighted:
             drafts = weighting.follow_rule(known, weighted=terms.weighted) | drafts
+        # Votes that the file lacks follow its roll call. Its own drafts have it already.
+        drafts = roll_calls.follow_terms(known, drafts, roll_call=terms.roll_call) | in_file
         _refuse_shifts(folder, known, drafts)
         _record_rewordings(client, folder, known, drafts, is_correction)
 
     with creating(client, codes, terms) if known is None else nullcontext():
         changed = change_meeting(client, name, known, terms, drafts)
-    if known is not None and written.terms.weighted:
-        weighting.keep_rule(client, known)
+    if known is not None:
+        _follow_change(client, folder, known, written, drafts)
 
     saved = client.get_meeting(name)
     warnings = list[str]()
@@ -92,6 +96,16 @@ def save_meeting(
     follow_meeting(client, folder, name)
     warnings += _weighting_warnings(written, saved, drafts, changed)
     return Saved(bool(changed), warnings)
+
+
+def _follow_change(
+    client: Client, folder: Path, before: Meeting, written: WrittenMeeting, drafts: _Drafts
+) -> None:
+    """Note the motions that the file has reworded, and keep its rule of weighting."""
+    for vote in _changed_votes(before, drafts):
+        note_rewording(client, folder, before, vote, drafts[vote.name])
+    if written.terms.weighted:
+        weighting.keep_rule(client, before)
 
 
 def _find_meeting(client: Client, name: str) -> Meeting | None:

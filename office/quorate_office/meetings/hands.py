@@ -40,6 +40,7 @@ from quorate_counting.publishing.sentences import Translate, untranslated
 from quorate_counting.questions import Question
 from quorate_counting.rules import Presence
 from quorate_counting.shares import WeightUnit
+from quorate_office.agenda_numbers import amended_motion
 from quorate_office.elections.drafting import election_or_empty
 from quorate_office.meetings import exclusions, guards, votes
 from quorate_office.meetings.codes import follow_members
@@ -134,7 +135,7 @@ def objection_to_hands(meeting: Meeting, vote: MeetingVote) -> Message | None:
     if vote.draft.secret:
         text = "a secret vote cannot be a show of hands, which everybody sees"
         return Message(text, code="hands-secret")
-    if vote.draft.roll_call:
+    if vote.draft.roll_call and not _may_drop_roll_call(meeting, vote):
         text = "a roll call cannot be a show of hands, whose totals name nobody"
         return Message(text, code="hands-roll-call")
     if any(question.write_ins for question in vote.draft.questions):
@@ -147,6 +148,15 @@ def objection_to_hands(meeting: Meeting, vote: MeetingVote) -> Message | None:
         text = "a show of hands needs one question, in which everybody chooses one answer"
         return Message(text, code="hands-unsuitable")
     return None
+
+
+def _may_drop_roll_call(meeting: Meeting, vote: MeetingVote) -> bool:
+    """Return whether a vote has inherited its roll call from its motion, and not from the terms.
+
+    Releases let such an amendment be a show of hands, since it inherited nothing.
+    """
+    motion = amended_motion(meeting, vote.name)
+    return motion is not None and motion.draft.roll_call and not meeting.terms.roll_call
 
 
 def plan_hands(client: Client, meeting: str, which: str, *, held_us: int = 0) -> HandsPlan:
@@ -222,6 +232,9 @@ def cautions(client: Client, codes: CodeList | None, plan: HandsPlan) -> list[Me
     if plan.lost:
         members = MeetingMembers(Directory(client, codes), meeting.terms)
         warnings += exclusions.describe(members, plan.lost).values()
+    if plan.vote.draft.roll_call:
+        text = "this amendment is a roll call, as its motion is; a show of hands names nobody"
+        warnings.append(Message(text, code="hands-drops-roll-call"))
     if plan.held_us and not plan.is_entered:
         original = _chain_of_copies(meeting, plan.vote)[0]
         warnings += changes_since(client, codes, meeting, original, plan.held_us)
@@ -476,12 +489,15 @@ def enter_hands(  # noqa: PLR0913 - a vote, its totals, what the chair saw, and 
     name = vote.name
     # A vote without ballots is prepared again when it is annulled, and needs no copy.
     latest = votes.find_vote(current, name)
+    draft = replace(vote.draft, roll_call=False)
     if latest.state == VoteState.ANNULLED:
-        name = votes.add_after(client, current, latest, hands_name(name), vote.draft)
+        name = votes.add_after(client, current, latest, hands_name(name), draft)
+    elif draft != vote.draft:
+        require(client.put_vote(meeting, draft, name=name, replaces=vote.draft.digest))
 
     is_new = False
     if not _is_entered(vote):
-        digest = vote.draft.digest
+        digest = draft.digest
         result = client.enter_hands(meeting, name, hands, held_us=plan.held_us, draft=digest)
         if result.outcome != ActionOutcome.VOTE_OPENED:  # or another officer was faster
             require(result)

@@ -42,6 +42,7 @@ _FIELDS = (
     "audience",
     "officers_see_voters",
     "paper",
+    "roll_call",
     "questions",
 )
 _VOTE_FIELDS = ("title", "secret", "roll_call", "small", "excluded", "vote")
@@ -68,6 +69,7 @@ self_check_in = true               # false: only at the door
 # audience = "members"             # only members see the agenda and results; or "public"
 # officers_see_voters = true       # officers see who has voted in a secret vote
 # paper = true                     # members may vote on paper too
+# roll_call = true                 # every vote that is not secret is a roll call
 
 # Each question is one vote.
 [[questions]]
@@ -142,7 +144,7 @@ def _parse(table: Table) -> WrittenMeeting:
     votes = list[WrittenVote]()
     warnings = list[str]()
     for index, question in enumerate(cast("list[Table]", questions)):
-        vote = _parse_vote(shared, question, index, small, weighted=bool(terms.weighted))
+        vote = _parse_vote(shared, question, index, small, terms)
         votes.append(vote)
         name = f"{election.name}-{index + 1}"
         if any(map(unsure, vote.draft.questions)) and not names_answers(question):
@@ -175,13 +177,15 @@ def _parse_terms(table: Table, definition: Definition) -> MeetingTerms:
         codes=_read_either(table, "codes", ELECTION_CODES, LASTING_CODES),
         audience=_read_either(table, "audience", MEMBERS, PUBLIC) or PUBLIC,
         officers_see_voters=_read_value(table, (), "officers_see_voters", default=False),
+        roll_call=_read_value(table, (), "roll_call", default=False),
     )
     return with_paper(terms, allowed=_read_value(table, (), "paper", default=False))
 
 
 def _parse_vote(
-    shared: Table, table: Table, index: int, default_small: str, *, weighted: bool
+    shared: Table, table: Table, index: int, default_small: str, terms: MeetingTerms
 ) -> WrittenVote:
+    weighted = bool(terms.weighted)
     place = ("questions", index)
     if not _read_value(table, place, "vote", default=True):
         return WrittenVote(_parse_item_without_vote(table, place), ())
@@ -192,7 +196,7 @@ def _parse_vote(
     if title and (problem := legibility_error(title)):
         raise ElectionFileError((*place, "title"), problem)
     secret = _read_value(table, place, "secret", default=False)
-    roll_call = _read_value(table, place, "roll_call", default=False)
+    roll_call = _read_value(table, place, "roll_call", default=terms.roll_call and not secret)
     if roll_call and secret:
         problem = "cannot be used with secret = true: it publishes who voted how; remove one"
         raise ElectionFileError((*place, "roll_call"), problem)

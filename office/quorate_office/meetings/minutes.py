@@ -29,6 +29,7 @@ from quorate_office.mail.mailings import Row, read_rows
 from quorate_office.meetings.attendance import Attendee, attendees, by_name, unnamed_member
 from quorate_office.meetings.exclusions import lost_in_vote
 from quorate_office.meetings.members import MeetingMembers
+from quorate_office.meetings.minutes_amendments import AmendmentHistory, read_history
 from quorate_office.meetings.minutes_notes import (
     corrected_field,
     earlier_field,
@@ -59,6 +60,7 @@ class NamedBallot(NamedTuple):
     Attributes:
         answers: one for each question, which may be `SPOILT`. None if they did not vote.
         holder: the name of the person who held their proxy.
+        weight: their weight when the vote opened.
     """
 
     number: int
@@ -66,6 +68,7 @@ class NamedBallot(NamedTuple):
     answers: Sequence[Answer | int] | None
     holder: str = ""
     on_paper: bool = False
+    weight: int = 1
 
 
 class VoteRecord(NamedTuple):
@@ -83,6 +86,7 @@ class VoteRecord(NamedTuple):
         instructed: how many ballots had an instruction. None if no member gave one.
         corrected: its wordings before corrections that kept the meaning.
         accepted: the names for the spellings of its write-ins, once they are reviewed.
+        history: how a motion was moved, amended and put. None if it has no amendments.
     """
 
     number: int
@@ -99,6 +103,7 @@ class VoteRecord(NamedTuple):
     instructed: int | None = None
     corrected: Sequence[str] = ()
     accepted: Accepted = MappingProxyType({})
+    history: AmendmentHistory | None = None
 
 
 class Corrections(NamedTuple):
@@ -223,8 +228,10 @@ def read_minutes(
     officers = named_officers(client, meeting, log)
     corrections = _count_corrections(client, meeting, log)
     notes = read_notes(client, folder, meeting)
+    publications = {record.vote.name: record.publication for record in records}
     votes = [
         record._replace(
+            history=read_history(meeting, record.vote, publications, notes, log),
             label=labels[record.vote.name],
             instructed=instructed.get(record.vote.name),
             earlier=_earlier_wordings(record.vote, notes),
@@ -283,6 +290,7 @@ class _VoteReader:
         ballots = list[NamedBallot]()
         for number in entitled.voters.values():
             ballot = NamedBallot(number, self._name(number), None, holders.get(number, ""))
+            ballot = ballot._replace(weight=entitled.weights.get(number, 1))
             if number in rows:
                 answers = cast("Sequence[Answer | int]", from_json(rows[number].vote))
                 ballot = ballot._replace(answers=answers, on_paper=rows[number].on_paper)

@@ -22,6 +22,8 @@ GENERAL = "note"
 _MAX_LENGTHS = {CHAIR: 200, SECRETARY: 200, TELLERS: 1000, GENERAL: 10_000}
 MAX_VOTE_NOTE_LENGTH = 2000
 _MAX_EARLIER_LENGTH = 20_000
+_MAX_AMENDED_LENGTH = 60_000
+"""Enough for a full agenda of amendments with the longest names."""
 _NOT_KEPT = "the minutes will lack the earlier wording of %s: %s"
 log = logging.getLogger(__name__)
 
@@ -39,6 +41,11 @@ def earlier_field(vote: str) -> str:
 def corrected_field(vote: str) -> str:
     """Return the field that has a vote's wordings before corrections of the same meaning."""
     return f"corrected-{vote}"
+
+
+def amended_field(vote: str) -> str:
+    """Return the field that has the chair's answers to a motion's amendments: see `amendments`."""
+    return f"amended-{vote}"
 
 
 def wording_of(draft: VoteDraft) -> str:
@@ -99,7 +106,8 @@ def max_lengths(meeting: Meeting) -> dict[str, int]:
     notes = {vote_field(vote.name): MAX_VOTE_NOTE_LENGTH for vote in meeting.agenda}
     earlier = {earlier_field(vote.name): _MAX_EARLIER_LENGTH for vote in meeting.votes}
     corrected = {corrected_field(vote.name): _MAX_EARLIER_LENGTH for vote in meeting.votes}
-    return _MAX_LENGTHS | notes | earlier | corrected
+    amended = {amended_field(vote.name): _MAX_AMENDED_LENGTH for vote in meeting.votes}
+    return _MAX_LENGTHS | notes | earlier | corrected | amended
 
 
 def tidy_note(field: str, text: str) -> str:
@@ -148,7 +156,7 @@ def save_notes(client: Client, folder: Path, meeting: Meeting, changed: Mapping[
 def forget_note(client: Client, folder: Path, meeting: Meeting, vote: str) -> None:
     """Remove the texts on a vote that is about to be deleted, so that no later vote has them."""
     notes = read_notes(client, folder, meeting)
-    of_vote = (vote_field(vote), earlier_field(vote), corrected_field(vote))
+    of_vote = (vote_field(vote), earlier_field(vote), corrected_field(vote), amended_field(vote))
     fields = [field for field in of_vote if field in notes]
     if fields:
         save_notes(client, folder, meeting, dict.fromkeys(fields, ""))

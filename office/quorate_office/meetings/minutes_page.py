@@ -35,13 +35,14 @@ from quorate_office.mail.mailings import summarise
 from quorate_office.meetings.attendance import only_represented
 from quorate_office.meetings.members import is_guest
 from quorate_office.meetings.minutes import Minutes, VoteRecord, distinct_names
+from quorate_office.meetings.minutes_amendments import describe_history
 from quorate_office.meetings.minutes_notes import vote_field
 from quorate_office.meetings.minutes_votes import (
     describe_annulled_hands,
     describe_taking,
     roll_call_lines,
 )
-from quorate_office.meetings.weighting import describe_weighting
+from quorate_office.meetings.weighting import describe_weighting, names_weights
 from quorate_office.sealed.restored import REASON
 
 
@@ -101,7 +102,20 @@ class _Words:
 
     def roll_call(self, record: VoteRecord, index: int) -> list[tuple[str, list[str]]]:
         """Return each answer to a question of a roll call, with the names of those who gave it."""
-        return roll_call_lines(record, index, self.gettext)
+        has_weights = names_weights(self._minutes.meeting, record.vote)
+        return roll_call_lines(record, index, self.gettext, self.holding if has_weights else None)
+
+    def holding(self, amount: int) -> str:
+        """Return a weight with the word for it."""
+        has_unit = bool(self._minutes.meeting.terms.weight_unit)
+        pattern = self.gettext("{} shares") if has_unit else self.gettext("weight {}")
+        return pattern.format(self.weight(amount))
+
+    def history(self, record: VoteRecord) -> list[tuple[str, str]]:
+        """Return a label and a text for each step from a motion as moved to its wording as put."""
+        if record.history is None:
+            return []
+        return describe_history(record.history, record.vote, self.gettext)
 
     def amends(self, record: VoteRecord) -> str:
         """Return the words that name the motion which a vote amends, or ""."""

@@ -115,21 +115,26 @@ def describe_annulled_hands(
 
 
 def roll_call_lines(
-    record: VoteRecord, index: int, gettext: Translate
+    record: VoteRecord, index: int, gettext: Translate, weigh: Callable[[int], str] | None = None
 ) -> list[tuple[str, list[str]]]:
-    """Return each answer that was given to the question at this index, with who gave it."""
+    """Return each answer that was given to the question at this index, with who gave it.
+
+    `weigh` puts a member's weight into words. Without it, the names have none.
+    """
     question = record.vote.draft.questions[index]
     name_by_spelling = record.accepted.get(question.id)
     voters = defaultdict[AnswerLine, list[str]](list)
     for ballot in record.roll_call:
         answer = None if ballot.answers is None else ballot.answers[index]
         line = answer_line(question, answer, name_by_spelling, gettext)
-        voters[line].append(_describe_voter(ballot, gettext))
+        voters[line].append(_describe_voter(ballot, gettext, weigh))
     return [(line.label, voters[line]) for line in sorted(voters)]
 
 
-def _describe_voter(ballot: NamedBallot, gettext: Translate) -> str:
-    remarks = list[str]()
+def _describe_voter(
+    ballot: NamedBallot, gettext: Translate, weigh: Callable[[int], str] | None
+) -> str:
+    remarks = [] if weigh is None else [weigh(ballot.weight)]
     if ballot.holder:
         remarks.append(gettext("represented by {}").format(isolated(ballot.holder)))
     if ballot.on_paper:

@@ -17,9 +17,10 @@ from quorate_counting.publishing.rule_wording import (
 from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.publishing.sentences import Translate, display_names
 from quorate_counting.questions import Question
-from quorate_office.agenda_numbers import vote_numbers
+from quorate_office.agenda_numbers import amended_number, vote_numbers
 from quorate_office.elections.runoff import needs_runoff
 from quorate_office.meetings import guards, votes, weighting
+from quorate_office.meetings.amendments import Outcome, outcome_of
 from quorate_office.publishing import describe_irregularities
 
 
@@ -44,6 +45,8 @@ class Item(NamedTuple):
         may_review: it has write-ins that can still be reviewed, even if they change nothing.
         needs_repeat: withheld or uncounted ballots left it undecided, and it has not been repeated.
         has_rare_weights: some were withheld for their weight, so a repeat could count them.
+        amends: the number of the motion that it amends, or "".
+        as_amendment: what its result means, if it is an amendment.
     """
 
     number: str
@@ -61,6 +64,8 @@ class Item(NamedTuple):
     has_rare_weights: bool = False
     awaits_review: bool = False
     may_review: bool = False
+    amends: str = ""
+    as_amendment: Outcome = Outcome.UNDECIDED
 
 
 def describe_notes(counted: CountedVote, gettext: Translate) -> list[str]:
@@ -84,6 +89,7 @@ def describe_vote(
         lacks_quorum=guards.lacks_quorum(meeting, vote),
         counted_by=weighting.describe_weighting(meeting, vote, gettext),
         sorts_by_weight=weighting.sorts_by_weight(meeting, vote.draft),
+        amends=amended_number(meeting, vote.name),
     )
     if counted is None:
         return item
@@ -103,6 +109,7 @@ def describe_vote(
         outcomes=sections(publication, gettext),
         irregularities=describe_notes(counted, gettext),
         tied=tied,
+        as_amendment=outcome_of(publication),
         needs_runoff=needs_runoff(publication) and votes.runoff_name(vote.name) not in numbers,
         has_rare_weights=is_undecided_by_withholding and has_weight_classes,
         needs_repeat=stays_undecided and votes.repeat_name(vote.name) not in numbers,

@@ -61,6 +61,10 @@ class Opening(NamedTuple):
     lacks_quorum: bool
 
 
+Check = Callable[[Meeting, MeetingVote], None]
+"""It is called right before a vote opens, and keeps it shut by raising an error."""
+
+
 def motion(text: str, majority: Majority | None = None) -> Question:
     """Return a question that is answered yes, no or abstain. Raises QuestionError."""
     return _question({"text": text, "method": "motion"}, majority)
@@ -101,6 +105,14 @@ def title_for(text: str) -> str:
     """Return the beginning of a question, on one line."""
     line = " ".join(text.split())
     return line if len(line) <= MAX_TITLE_CHARS else f"{line[: MAX_TITLE_CHARS - 1].rstrip()}…"
+
+
+def retitled(draft: VoteDraft, text: str) -> str:
+    """Return a vote's title for a new wording: "Repeat: Old?" becomes "Repeat: New?"."""
+    old_title = title_for(draft.questions[0].text)
+    label = draft.title.removesuffix(old_title)
+    follows_wording = label != draft.title and (not label or label.rstrip().endswith(":"))
+    return label + title_for(text) if follows_wording else draft.title
 
 
 def is_unopened(vote: MeetingVote) -> bool:
@@ -183,6 +195,7 @@ def open_vote(  # noqa: PLR0913 - a vote, what the chair saw, and the officer's 
     *,
     codes: CodeList | None = None,
     review: exclusions.Review | None = None,
+    check: Check | None = None,
 ) -> Opening:
     """Open a vote, by default the next, unless it is open. Raises MeetingRefused and LocalError.
 
@@ -197,6 +210,8 @@ def open_vote(  # noqa: PLR0913 - a vote, what the chair saw, and the officer's 
         raise MeetingRefused(ActionOutcome.DRAFT_CHANGED)
     is_new = is_unopened(vote)
     if is_new:
+        if check is not None:
+            check(current, vote)
         if vote.draft.secret:
             require_https(folder, current.terms.groups)
         follow_members(client, codes, current)
@@ -319,6 +334,7 @@ def open_repeat(  # noqa: PLR0913 - those of a run-off, and one choice
     count_every_ballot: bool = False,
     codes: CodeList | None = None,
     review: exclusions.Review | None = None,
+    check: Check | None = None,
 ) -> Opening:
     """Put a copy of a vote after it, and open that. The first vote keeps its result.
 
@@ -331,7 +347,7 @@ def open_repeat(  # noqa: PLR0913 - those of a run-off, and one choice
     if count_every_ballot:
         draft = replace(draft, count_every_ballot=True)
     name = add_after(client, current, original, repeat_name(original.name), draft)
-    return open_vote(client, folder, meeting, name, codes=codes, review=review)
+    return open_vote(client, folder, meeting, name, codes=codes, review=review, check=check)
 
 
 def _closed_vote(meeting: Meeting, which: str) -> MeetingVote:

@@ -87,6 +87,11 @@ def has_weights(meeting: Meeting, vote: MeetingVote | None = None) -> bool:
     return members.weight != members.voters
 
 
+def names_weights(meeting: Meeting, vote: MeetingVote) -> bool:
+    """Return whether a roll call has each member's weight beside their name."""
+    return bool(meeting.terms.weight_unit) or has_weights(meeting, vote)
+
+
 def rule_of(meeting: Meeting) -> bool | None:
     """Return whether the meeting counts by weight; None if it has no rule."""
     if meeting.terms.weighted is not None:

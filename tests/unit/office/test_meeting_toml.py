@@ -47,12 +47,12 @@ def test_a_meeting_needs_no_prepared_vote(tmp_path):
         ("max_proxies = 2", "max_proxies = 101", r"line 6: max_proxies: must be 0 to 100"),
         ('# codes = "election"', 'codes = "own"', r'line 9: codes.*must be "election" or "last'),
         ('"represented"', '"there"', r"line 5: quorum, counts"),
-        ('of = "present"', 'of = "here"', r"line 24: question 2, majority, of"),
-        ("secret = true", 'secret = "yes"', r"line 33: question 3, secret.*true or false"),
-        ("secret = true", "sealed = true", r"line 33: question 3, sealed.*secret = true"),
-        ("secret = true", 'small = "all"', r"line 33: question 3, small.*count every ballot"),
-        ("secret = true", "quorum = false", r"line 33: .*applies to every vote"),
-        ('# excluded = ["Dee Dunn"]', 'excluded = "Dee"', r"line 18: question 1, .*a list"),
+        ('of = "present"', 'of = "here"', r"line 25: question 2, majority, of"),
+        ("secret = true", 'secret = "yes"', r"line 34: question 3, secret.*true or false"),
+        ("secret = true", "sealed = true", r"line 34: question 3, sealed.*secret = true"),
+        ("secret = true", 'small = "all"', r"line 34: question 3, small.*count every ballot"),
+        ("secret = true", "quorum = false", r"line 34: .*applies to every vote"),
+        ('# excluded = ["Dee Dunn"]', 'excluded = "Dee"', r"line 19: question 1, .*a list"),
     ],
 )
 def test_error_in_a_meetings_file_names_its_line(tmp_path, right, wrong, error):

@@ -13,8 +13,9 @@ from quorate_client import Meeting, MeetingState, MeetingVote, VoteState
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.publishing.sentences import Translate
-from quorate_office.agenda_numbers import vote_numbers
+from quorate_office.agenda_numbers import amended_number, vote_numbers
 from quorate_office.letters.proxy_form import wording_digest
+from quorate_office.meetings import amendments
 from quorate_office.meetings.overview import CountedVote, describe_notes
 from quorate_office.meetings.votes import title_for
 from quorate_office.meetings.weighting import describe_weighting
@@ -69,6 +70,8 @@ class NowPanel(Page):
     outcome: Outcome | None
     paper_until: datetime | None
     """The deadline of the paper ballots for which the count waits."""
+    amendment_notes: Callable[[MeetingVote], Sequence[tuple[str, str]]]
+    """A label and a wording for each line on what a vote amends, or has been amended by."""
     wording_digest: Callable[[VoteDraft], str]
     subject_of: Callable[[VoteDraft], str]
 
@@ -81,6 +84,8 @@ class AgendaEntry(Page):
 
     vote: MeetingVote
     number: str
+    amends: str
+    """The number of the motion that it amends, or ""."""
     outcomes: Sequence[Section]
     to_check: Mapping[str, str]
 
@@ -111,9 +116,27 @@ def now_panel(ctx: RequestContext, snapshot: Snapshot, standing: Standing) -> No
         open_ballot=_open_ballot(snapshot, standing),
         outcome=_outcome(snapshot, gettext),
         paper_until=paper_until,
+        amendment_notes=lambda shown: _amendment_notes(snapshot, shown, gettext),
         wording_digest=wording_digest,
         subject_of=_subject,
     )
+
+
+def _amendment_notes(
+    snapshot: Snapshot, vote: MeetingVote, gettext: Translate
+) -> list[tuple[str, str]]:
+    meeting = snapshot.meeting
+    lines = list[tuple[str, str]]()
+    if number := amended_number(meeting, vote.name):
+        lines.append((gettext("Amendment to item {}").format(number), ""))
+    outcomes = {
+        name: amendments.outcome_of(publication)
+        for name, publication in snapshot.scene.outcomes.items()
+    }
+    for amendment in amendments.amendments_of(meeting, vote, outcomes, notes={}):
+        if amendment.outcome == amendments.Outcome.ADOPTED:
+            lines.append((amendments.describe_outcome(amendment, gettext), amendment.wording))
+    return lines
 
 
 def _open_ballot(snapshot: Snapshot, standing: Standing) -> OpenBallot | None:
@@ -175,6 +198,7 @@ def rendered_agenda(ctx: RequestContext, snapshot: Snapshot) -> Agenda:
         entry = AgendaEntry(
             vote=vote,
             number=numbers[vote.name],
+            amends=amended_number(snapshot.meeting, vote.name),
             outcomes=sections(publication, _translator(ctx)) if publication else (),
             to_check=_check_attributes(vote, publication),
         )

@@ -12,6 +12,7 @@ from quorate_cli.commands.meeting import (
     hands,
     key,
     records,
+    roll_call,
     setup,
 )
 
@@ -25,6 +26,7 @@ _PANELS: Mapping[str, Sequence[Callable[..., None]]] = {
         agenda.add,
         agenda.reword,
         agenda.remove,
+        roll_call.roll_call,
         key.key,
     ),
     "At the door": (

@@ -47,9 +47,9 @@ from quorate_office.election_toml import (
     question_settings,
     with_listed_answers,
 )
-from quorate_office.meetings import agenda, exclusions, weighting
+from quorate_office.meetings import agenda, exclusions, roll_calls, weighting
 from quorate_office.meetings.rewording import plan_rewording
-from quorate_office.meetings.votes import draft_of, find_item, find_vote, title_for
+from quorate_office.meetings.votes import draft_of, find_item, find_vote, retitled
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_record.meetings import VoteDraft
 
@@ -180,7 +180,13 @@ def add(  # noqa: PLR0913 - a vote has that many properties
     weighted: WeightedOption = None,
     count_every_ballot: RareWeightsOption = None,
     secret: Annotated[bool, typer.Option("--secret", help="Seal the ballots.")] = False,
-    roll_call: Annotated[bool, typer.Option("--roll-call", help=_ROLL_CALL)] = False,
+    roll_call: Annotated[
+        bool | None,
+        typer.Option(
+            "--roll-call/--no-roll-call",
+            help=f"{_ROLL_CALL} Default: as the meeting, or as the amended motion.",
+        ),
+    ] = None,
     no_vote: Annotated[bool, typer.Option("--no-vote", help="An item without a vote.")] = False,
     exclude: ExcludeOption = None,
     position: PositionOption = None,
@@ -220,6 +226,9 @@ def add(  # noqa: PLR0913 - a vote has that many properties
         meeting = client.get_meeting(name)
         excluded = _member_numbers(client, codes, name, exclude)
         draft = draft_of(question, secret=secret, excluded=excluded)
+        if roll_call is None:
+            motion = find_item(meeting, amends) if amends else None
+            roll_call = roll_calls.inherited(meeting, motion, secret=secret)
         draft = _with_roll_call(draft, roll_call=roll_call)
         draft = weighting.weigh(meeting, draft, weighted=weighted)
         if no_vote:
@@ -309,7 +318,8 @@ def reword(  # noqa: PLR0913 - a vote has that many properties
         if exclude or exclude_nobody:
             draft = replace(draft, excluded=_member_numbers(client, codes, name, exclude))
         if secret is not None:
-            draft = replace(draft, secret=secret)
+            usual_roll_call = roll_calls.after_change(meeting, draft, secret=secret)
+            draft = replace(draft, secret=secret, roll_call=usual_roll_call)
         draft = _with_roll_call(draft, roll_call=roll_call)
         if weighted is not None:
             draft = weighting.weigh(meeting, draft, weighted=weighted)
@@ -357,9 +367,7 @@ def _with_changed_question(vote: MeetingVote, changes: dict[str, object]) -> Vot
     _warn_of_listed_answers(new, changes)
     if new.seats != old.seats:
         _warn_of_fixed_limit(new, changes)
-    has_own_title = draft.title != title_for(old.text)
-    title = draft.title if has_own_title else title_for(new.text)
-    return replace(draft, title=title, questions=(new,))
+    return replace(draft, title=retitled(draft, new.text), questions=(new,))
 
 
 def _warn_of_fixed_limit(question: Question, changes: dict[str, object]) -> None:

@@ -10,6 +10,7 @@ from typing import Annotated
 
 import typer
 
+from quorate_cli.commands.meeting.amendments import amendment_warnings, next_step
 from quorate_cli.options.actions import interrupt_hint
 from quorate_cli.options.common import Settings, name_argument, with_settings
 from quorate_cli.options.locale import document_language
@@ -104,11 +105,13 @@ def open_(
     """Open a vote, for those who are present or represented now.
 
     For the registrar. The question appears on their phones. Safe to repeat while the vote is open.
-    It first names any member whose proxy is excluded, and in a terminal it then asks.
+    It first names any member whose proxy is excluded, and any amendment that is not in the wording.
+    In a terminal it then asks.
 
     Example: quorate meeting open agm
     """
     with settings.client() as client, repeat_hint(settings, name):
+        check = _AmendmentCheck(settings, client, codes)
         opening = votes.open_vote(
             client,
             officer_folder(codes),
@@ -116,8 +119,33 @@ def open_(
             vote_name(client, name, which),
             codes=readable_codes(codes),
             review=_confirm_lost_proxies,
+            check=check.ask,
         )
-        _report_opening(settings, opening)
+        _report_opening(settings, opening, check.warn(opening))
+
+
+class _AmendmentCheck:
+    """Warns once of a motion's amendments: a terminal before it opens, and a script afterwards."""
+
+    def __init__(self, settings: Settings, client: Client, codes: Path | None) -> None:
+        self._warnings_for = partial(amendment_warnings, settings, client, codes)
+        self._asks = in_terminal() and not settings.json
+
+    def ask(self, meeting: Meeting, vote: MeetingVote) -> None:
+        """In a terminal, ask whether the wording stays."""
+        if not self._asks:
+            return
+        if warnings := self._warnings_for(meeting, vote):
+            console.warn(*warnings)
+            confirm("Open the vote in this wording?", yes=False)
+
+    def warn(self, opening: votes.Opening) -> list[str]:
+        """Print and return the warnings about the open vote, unless `ask` has shown them."""
+        if self._asks and opening.is_new:
+            return []
+        warnings = self._warnings_for(opening.meeting, opening.vote)
+        console.warn(*warnings)
+        return warnings
 
 
 def for_members(codes: Path | None) -> Translate:
@@ -141,7 +169,9 @@ def repeat_hint(settings: Settings, name: str) -> AbstractContextManager[object]
     return interrupt_hint(["meeting", "show", name, *settings.flags()])
 
 
-def _report_opening(settings: Settings, opening: votes.Opening) -> None:
+def _report_opening(
+    settings: Settings, opening: votes.Opening, warnings: Sequence[str] = ()
+) -> None:
     meeting, vote, is_new, lacks_quorum = opening
     if lacks_quorum:
         console.warn("this vote opened without a quorum, so it decides nothing")
@@ -149,6 +179,7 @@ def _report_opening(settings: Settings, opening: votes.Opening) -> None:
         {
             "meeting": meeting.name,
             "outcome": "DONE" if is_new else "UNCHANGED",
+            "warnings": list(warnings),
             **attendance_json(meeting),
             **vote_json(vote),
         },
@@ -192,6 +223,7 @@ def close(
         if vote.draft.secret and vote.state != VoteState.ANNULLED:
             _open_ballots(client, officer_folder(codes), name, vote.name)
         show_result(settings, client, vote, wait=True)
+        console.print_note(*next_step(settings, client, codes, name, vote.name))
 
 
 def _paper_steps(settings: Settings, name: str, vote: MeetingVote) -> list[str]:
@@ -313,6 +345,7 @@ def repeat(
     """
     gettext = for_members(codes)
     with settings.client() as client, repeat_hint(settings, name):
+        check = _AmendmentCheck(settings, client, codes)
         opening = votes.open_repeat(
             client,
             officer_folder(codes),
@@ -322,8 +355,9 @@ def repeat(
             count_every_ballot=count_every_ballot,
             codes=readable_codes(codes),
             review=_confirm_lost_proxies,
+            check=check.ask,
         )
-        _report_opening(settings, opening)
+        _report_opening(settings, opening, check.warn(opening))
 
 
 @with_settings

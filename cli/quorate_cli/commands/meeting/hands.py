@@ -10,6 +10,7 @@ from typing import Annotated
 
 import typer
 
+from quorate_cli.commands.meeting.amendments import amendment_warnings, next_step
 from quorate_cli.commands.meeting.chair import for_members, repeat_hint, show_result
 from quorate_cli.options.common import Settings, with_settings
 from quorate_cli.options.meeting import (
@@ -133,13 +134,16 @@ def hands(  # noqa: PLR0913 - one option for each kind of total
             totals = _add_up(client, codes, plan, member or (), others)
 
         preview = preview_hands(plan, totals)
+        warnings = list[str]()
         if not plan.is_entered:
+            warnings = amendment_warnings(settings, client, codes, plan.meeting, plan.vote)
             if totals.weights:
                 console.print_note(_describe_weights(plan, totals))
             if not yes:
                 console.print_preview(*result_lines(preview), "", as_json=settings.json)
             console.warn(*cautions(client, readable_codes(codes), plan))
             console.warn(*_warnings(plan, is_tied=bool(preview.results[0].ties) and not yes))
+            console.warn(*warnings)
             confirm("Enter this result?", yes=yes)
 
         entered = enter_hands(
@@ -154,10 +158,13 @@ def hands(  # noqa: PLR0913 - one option for each kind of total
             gettext=for_members(codes),
             codes=readable_codes(codes),
         )
-        _report(settings, client, name, entered)
+        _report(settings, client, name, entered, warnings)
+        console.print_note(*next_step(settings, client, codes, name, entered.vote.name))
 
 
-def _report(settings: Settings, client: Client, name: str, entered: Entered) -> None:
+def _report(
+    settings: Settings, client: Client, name: str, entered: Entered, warnings: Sequence[str]
+) -> None:
     vote = entered.vote
     line = f"{'entered' if entered.is_new else 'already entered'}: {vote.name}"
     if entered.annulled:
@@ -166,6 +173,7 @@ def _report(settings: Settings, client: Client, name: str, entered: Entered) -> 
         "meeting": name,
         "outcome": "DONE" if entered.is_new else "UNCHANGED",
         "annulled": entered.annulled or None,
+        "warnings": list(warnings),
     }
     if vote.draft.publish_by_hand:
         line += f"; `quorate election publish {vote.name}` shows its result"

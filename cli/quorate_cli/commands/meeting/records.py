@@ -24,6 +24,7 @@ from quorate_client.files.io import write_file
 from quorate_counting.answers import Answer
 from quorate_counting.publishing.export import write_json
 from quorate_office.meetings import minutes_notes as notes
+from quorate_office.meetings.amendments import Amendment
 from quorate_office.meetings.attendance import Attendee
 from quorate_office.meetings.audit import audit_meeting
 from quorate_office.meetings.members import is_guest
@@ -157,12 +158,14 @@ def _minutes_json(content: Minutes) -> dict[str, object]:
 
 def _record_json(content: Minutes, record: VoteRecord) -> dict[str, object]:
     lost_proxies = [{"member": member, "holder": holder} for member, holder in record.lost_proxies]
+    amendments = record.history.amendments if record.history else ()
     return {
         **vote_json(record.vote),
         "excluded_names": list(record.excluded),
         "instructed": record.instructed or 0,
         "lost_proxies": lost_proxies,
         "earlier_wordings": list(record.earlier),
+        "amendments": [_amendment_json(amendment) for amendment in amendments],
         "corrected_wordings": list(record.corrected),
         "annulled_hands": record.annulled_hands.as_json() if record.annulled_hands else None,
         "annulled_because": record.annulled_because or None,
@@ -170,6 +173,14 @@ def _record_json(content: Minutes, record: VoteRecord) -> dict[str, object]:
         "note": content.notes.get(notes.vote_field(record.vote.name)),
         "tellers": list(record.tellers),
         "roll_call_votes": [_named_ballot_json(record, ballot) for ballot in record.roll_call],
+    }
+
+
+def _amendment_json(amendment: Amendment) -> dict[str, object]:
+    return {
+        "vote": amendment.last.name,
+        "outcome": amendment.outcome,
+        "in_wording": amendment.is_in_wording,
     }
 
 

@@ -169,8 +169,7 @@ def _format_of_document(state: StateStore, act: pb.Act) -> DataFormat:
         case AnnounceTo():
             return DataFormat.V6
         case PutMeeting(terms=digest) if digest:
-            terms = MeetingTerms.read(act.attachment)
-            return DataFormat.V6 if terms.needs_format_6 else DataFormat.V4
+            return _format_of_terms(MeetingTerms.read(act.attachment))
         case PutVote(draft=digest) if digest:
             return _format_of_vote(VoteDraft.read(act.attachment))
         case SealedAction() if act.what == "announce":
@@ -178,6 +177,12 @@ def _format_of_document(state: StateStore, act: pb.Act) -> DataFormat:
             return data_format_of(FieldReader(definition).integer("version"))
         case _:
             return DataFormat.V4
+
+
+def _format_of_terms(terms: MeetingTerms) -> DataFormat:
+    if terms.roll_call:
+        return DataFormat.V9
+    return DataFormat.V6 if terms.needs_format_6 else DataFormat.V4
 
 
 def _format_of_vote(draft: VoteDraft) -> DataFormat:

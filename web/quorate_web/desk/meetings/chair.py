@@ -26,6 +26,7 @@ from quorate_record.formats.charter import Charter
 from quorate_record.formats.meeting_vote import MIN_BALLOTS
 from quorate_web.desk.hosting.before_opening import Card, check_before_opening
 from quorate_web.desk.mail.mail_state import meeting_mail, site_for, untold_members
+from quorate_web.desk.meetings.amendments import Amendments, read_all_amendments, read_amendments
 from quorate_web.desk.meetings.meeting_request import (
     MeetingPage,
     meeting_name,
@@ -62,6 +63,8 @@ class ChairPage(MeetingPage):
     upcoming: Item | None
     on_screen: MeetingVote | None
     overview: ChairOverview
+    amendments: Mapping[str, Amendments]
+    """The amendments to each motion that has any, by its name."""
 
     # Preparing the meeting
     preflight: Card | None
@@ -100,6 +103,7 @@ class ProjectorPage(Page):
     meeting: Meeting
     shown: Item | None
     """The vote on the screen. Without one, the page shows the agenda."""
+    amendments: Amendments
     numbers: Mapping[str, str]
     counts: Mapping[str, SecretCount]
     fingerprint: str
@@ -143,6 +147,7 @@ async def chair(ctx: DeskContext) -> Response:
         upcoming=items[upcoming.name] if upcoming else None,
         on_screen=vote_on_screen(ctx, meeting),
         overview=overview,
+        amendments=await read_all_amendments(ctx, meeting, items),
         preflight=preflight,
         is_invited=is_invited,
         untold=untold,
@@ -187,6 +192,7 @@ async def projector_page(ctx: DeskContext, name: str, *, read_only: bool = False
         meeting=meeting,
         counts={} if read_only else counts_of(ctx.desk).start(meeting),
         shown=await read_item(ctx, meeting, vote) if vote else None,
+        amendments=await read_amendments(ctx, meeting, vote) if vote else (),
         numbers=vote_numbers(meeting),
         fingerprint=Charter.read(terms.charter).fingerprint if terms.charter else "",
         public_link=public_link(ctx.desk, name, terms.groups),

@@ -15,6 +15,7 @@ from quorate_office.elections.closing import Doubt
 from quorate_office.meetings import agenda, chairing, changes, guards, rehearsal, votes
 from quorate_office.meetings.refusals import require
 from quorate_web.desk.meetings import screen
+from quorate_web.desk.meetings.amendments import UnansweredAmendments, answer_first, check_of
 from quorate_web.desk.meetings.meeting_request import (
     MeetingPage,
     back_to,
@@ -116,9 +117,9 @@ async def allow_paper(ctx: DeskContext) -> Response:
 
 
 @meeting_action("/meeting")
-async def open_vote(ctx: DeskContext) -> None:
+async def open_vote(ctx: DeskContext) -> Response | None:
     """Open a vote, if its wording is still the one that the chair saw."""
-    await _open(ctx, partial(votes.open_vote, seen=ctx.form.value("seen")))
+    return await _open_motion(ctx, partial(votes.open_vote, seen=ctx.form.value("seen")))
 
 
 @meeting_action("/meeting")
@@ -128,21 +129,34 @@ async def runoff(ctx: DeskContext) -> None:
 
 
 @meeting_action("/meeting")
-async def repeat(ctx: DeskContext) -> None:
+async def repeat(ctx: DeskContext) -> Response | None:
     """Add a vote once more, and open it for those who are present now."""
     count_all = ctx.form.is_set("count_all")
     open_repeat = partial(votes.open_repeat, gettext=ctx.for_members, count_every_ballot=count_all)
-    await _open(ctx, open_repeat)
+    return await _open_motion(ctx, open_repeat)
 
 
-async def _open(ctx: DeskContext, opener: Callable[..., votes.Opening]) -> None:
+async def _open_motion(ctx: DeskContext, opener: Callable[..., votes.Opening]) -> Response | None:
+    """Like `_open`, but lead to the vote's form while its amendments await the chair's answer."""
+    try:
+        await _open(ctx, opener, checks_amendments=True)
+    except UnansweredAmendments as unanswered:
+        return answer_first(ctx, unanswered.motion)
+    return None
+
+
+async def _open(
+    ctx: DeskContext, opener: Callable[..., votes.Opening], *, checks_amendments: bool = False
+) -> None:
     """Call one of the three functions that open a vote, with the arguments that they share."""
     name = meeting_name(ctx)
     vote = ctx.form.value("vote")
     review = review_of(ctx)
 
     def run(client: Client) -> None:
-        opener(client, ctx.desk.folder, name, vote, codes=readable_codes(ctx), review=review)
+        checks = {"check": check_of(ctx, client)} if checks_amendments else {}
+        codes = readable_codes(ctx)
+        opener(client, ctx.desk.folder, name, vote, codes=codes, review=review, **checks)
 
     await ctx.desk.run(run)
 

@@ -33,6 +33,7 @@ from quorate_office.meetings.overview import Item, describe_vote
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_record.offline_votes import Hands
 from quorate_web.desk.fields import FieldError, FormError, read_timestamp
+from quorate_web.desk.meetings.amendments import Amendments, read_amendments
 from quorate_web.desk.meetings.meeting_request import (
     MeetingFormPage,
     meeting_action,
@@ -73,6 +74,8 @@ class HandsPage(MeetingFormPage):
 
     plan: HandsPlan
     item: Item
+    amendments: Amendments
+    """While one of them awaits the chair's answer, the page asks for that in place of totals."""
     vote_name: str
     """The vote as the request named it. The plan's vote may be its copy."""
     rows: Sequence[str]
@@ -96,6 +99,9 @@ async def form(ctx: DeskContext) -> Response:
 async def enter(ctx: DeskContext) -> Response | None:
     """Show the outcome of the totals. Enter them once the chair has seen that and confirms it."""
     plan = await _default_plan(ctx)
+    amendments = await read_amendments(ctx, plan.meeting, plan.vote)
+    if not plan.is_entered and any(amendment.awaits_answer for amendment in amendments):
+        return await _show(ctx, plan)
     try:
         held_us = _parse_time(ctx.form, ctx.zone)
         plan = await _plan(ctx, held_us)
@@ -243,6 +249,7 @@ async def _show(
         errors=errors,
         plan=plan,
         item=describe_vote(plan.meeting, plan.vote, None, ctx.gettext),
+        amendments=await read_amendments(ctx, plan.meeting, plan.vote),
         vote_name=_vote_name(ctx),
         rows=rows,
         can_tick=0 < len(plan.weights) <= MAX_TICKED,

@@ -18,7 +18,7 @@ from quorate_client import (
 )
 from quorate_counting.definition import MAX_TITLE_BYTES
 from quorate_office.agenda_numbers import new_vote_name, vote_numbers
-from quorate_office.meetings import agenda, weighting
+from quorate_office.meetings import agenda, roll_calls, weighting
 from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.meetings.rewording import (
@@ -27,7 +27,7 @@ from quorate_office.meetings.rewording import (
     plan_rewording,
     require_correction,
 )
-from quorate_office.meetings.votes import find_item, is_unopened, open_vote, title_for
+from quorate_office.meetings.votes import find_item, is_unopened, open_vote, retitled, title_for
 from quorate_record.formats.meeting_vote import MIN_BALLOTS
 from quorate_record.meetings import VoteDraft
 from quorate_web.desk.elections.election_form import (
@@ -42,6 +42,13 @@ from quorate_web.desk.elections.election_form import (
 from quorate_web.desk.elections.question_form import question_fields
 from quorate_web.desk.fields import DeskForm, FieldError, FormError, read_number
 from quorate_web.desk.mail.mail_state import meeting_mail
+from quorate_web.desk.meetings.amendments import (
+    Amendments,
+    UnansweredAmendments,
+    answer_first,
+    check_of,
+    read_amendments,
+)
 from quorate_web.desk.meetings.meeting_request import (
     MeetingFormPage,
     Notice,
@@ -72,6 +79,7 @@ _CHANGED = lazy(
 _IN_FORM = {"weight-identifies", "secrecy-rare-weights", "secrecy-quorum-reveals"}
 """The nodes' warnings that the form gives while the officer can still choose."""
 _SECRET_ROLL_CALL = lazy("A vote cannot be both secret and a roll call. Untick one of them.")
+_YES_OR_NO = {True: "yes", False: "no"}
 _NOT_OPEN = lazy("The vote is saved, but not open")
 _NO_MEANING = lazy("You have changed the wording. Say whether its meaning changes.")
 
@@ -94,6 +102,8 @@ class VotePage(MeetingFormPage):
     totals_warning: Text | None
     amendable: Sequence[tuple[str, str]]
     """The name, and the number with the title, of each motion that a new one may amend."""
+    amendments: Amendments
+    """The amendments to the motion that is edited."""
     instructions: int
     """How many absent members have an instruction for the wording that is edited."""
     min_ballots: int = MIN_BALLOTS
@@ -113,7 +123,8 @@ class VoteForm:
     """Whether it is an item without a vote."""
     title: str
     secret: bool
-    roll_call: bool
+    roll_call: bool | None
+    """None if the officer has left it as the form offered it."""
     excluded: Sequence[str]
     weighted: bool | None
     same_meaning: bool | None
@@ -131,12 +142,22 @@ def parse_vote_form(form: DeskForm) -> VoteForm:
         is_item=form.value("kind") == "item",
         title=" ".join(form.value("title").split()),
         secret=form.is_set("secret"),
-        roll_call=form.is_set("roll_call"),
+        roll_call=_read_roll_call(form),
         excluded=form.lines("excluded"),
         weighted=read_weighted(form),
         same_meaning={"same": True, "new": False}.get(form.value("meaning")),
         opens=form.value("do") == "open",
     )
+
+
+def _read_roll_call(form: DeskForm) -> bool | None:
+    is_ticked = form.is_set("roll_call")
+    is_as_offered = form.value("offered_roll_call") == _YES_OR_NO[is_ticked]
+    return None if is_as_offered else is_ticked
+
+
+def _roll_call_fields(*, roll_call: bool) -> dict[str, list[str]]:
+    return {"roll_call": ["yes" if roll_call else ""], "offered_roll_call": [_YES_OR_NO[roll_call]]}
 
 
 @meeting_action("/meeting")
@@ -150,7 +171,10 @@ async def form(ctx: DeskContext) -> Response:
         filled = _new_fields(meeting, is_election=is_election)
         # A motion that is made during a debate usually amends the motion on the screen.
         debated = meeting.shown.name if meeting.shown else ""
-        return await _show(ctx, meeting, {**filled, "amends": [ctx.query("amends") or debated]})
+        amends = ctx.query("amends") or debated
+        is_roll_call = roll_calls.inherited(meeting, meeting.vote(amends), secret=is_election)
+        offered = {"amends": [amends], **_roll_call_fields(roll_call=is_roll_call)}
+        return await _show(ctx, meeting, {**filled, **offered})
     vote = find_item(meeting, ctx.query("vote"))
     if not is_unopened(vote):
         raise MeetingRefused(ActionOutcome.VOTE_OPENED)
@@ -192,7 +216,6 @@ def _fields_of(meeting: Meeting, vote: MeetingVote, excluded: Iterable[str]) -> 
         "excluded": "\n".join(sorted(excluded)),
         "kind": "" if draft.questions else "item",
         "replaces": draft.digest.hex(),
-        "roll_call": "yes" if draft.roll_call else "",
         "secret": "yes" if draft.secret else "",
         "title": "" if draft.title == usual_title else draft.title,
         "vote": vote.name,
@@ -201,7 +224,8 @@ def _fields_of(meeting: Meeting, vote: MeetingVote, excluded: Iterable[str]) -> 
     if weighting.sorts_by_weight(meeting, draft):
         fields["small"] = "accept" if draft.count_every_ballot else "withhold"
     questions = [question_fields(question, {}) for question in draft.questions]
-    return with_questions({name: [value] for name, value in fields.items()}, questions)
+    filled = {name: [value] for name, value in fields.items()}
+    return with_questions(filled | _roll_call_fields(roll_call=draft.roll_call), questions)
 
 
 async def _show(
@@ -229,6 +253,7 @@ async def _show(
         rule=weighting.rule_of(meeting),
         totals_warning=error_text(warning) if warning else None,
         amendable=await _amendable(ctx, meeting),
+        amendments=await read_amendments(ctx, meeting, vote) if vote else (),
         instructions=instructions,
     )
     return show_form(ctx, page)
@@ -327,11 +352,17 @@ async def _after_saving(
     def open_saved(client: Client) -> None:
         codes = readable_codes(ctx)
         review = review_of(ctx)
-        open_vote(client, ctx.desk.folder, meeting.name, result.name, codes=codes, review=review)
+        check = check_of(ctx, client)
+        folder = ctx.desk.folder
+        open_vote(
+            client, folder, meeting.name, result.name, codes=codes, review=review, check=check
+        )
 
     if opens:
         try:
             await ctx.desk.run(open_saved)
+        except UnansweredAmendments as unanswered:
+            return answer_first(ctx, unanswered.motion)
         except (MeetingRefused, LocalError) as error:
             return back_to(ctx, "/meeting", "bad", [_NOT_OPEN, *refusal_texts(error)])
     unseen = [text for text in result.warnings if getattr(text, "code", "") not in _IN_FORM]
@@ -390,8 +421,16 @@ async def _vote_draft(
     """Return the draft of a vote. Settings that the form lacks stay. Raises FormError."""
     questions = read_questions(questions_in(ctx.form.fields))
     title = submitted.title or title_for(questions[0].text)
+    if old and old.draft.questions and title == old.draft.title:
+        title = retitled(old.draft, questions[0].text)
     check_length("title", title, MAX_TITLE_BYTES)
-    if submitted.secret and submitted.roll_call:
+    roll_call = submitted.roll_call
+    if roll_call is None and old:
+        roll_call = roll_calls.after_change(meeting, old.draft, secret=submitted.secret)
+    elif roll_call is None:
+        motion = meeting.vote(submitted.amends)
+        roll_call = roll_calls.inherited(meeting, motion, secret=submitted.secret)
+    if submitted.secret and roll_call:
         raise FormError(FieldError("roll_call", _SECRET_ROLL_CALL))
 
     def find_excluded(members: MeetingMembers) -> set[int]:
@@ -406,7 +445,7 @@ async def _vote_draft(
         title=title,
         questions=questions,
         secret=submitted.secret,
-        roll_call=submitted.roll_call,
+        roll_call=roll_call,
         excluded=tuple(sorted(excluded)),
     )
 

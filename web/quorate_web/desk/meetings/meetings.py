@@ -2,6 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from functools import partial
 from hashlib import sha256
 
 from starlette.responses import Response
@@ -30,6 +31,7 @@ from quorate_office.mail.meeting_mail import Untold
 from quorate_office.meetings import weighting
 from quorate_office.meetings.chairing import delete_meeting
 from quorate_office.meetings.changes import change_terms, create_meeting, with_paper
+from quorate_office.meetings.copying import copy_meeting
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.meetings.settings_overview import SettingsOverview, read_settings_overview
 from quorate_record.meetings import ID_BYTES, MAX_PROXIES_HELD, MeetingTerms
@@ -107,6 +109,9 @@ async def settings(ctx: DeskContext) -> Response:
     if meeting_name(ctx):
         meeting = await read_meeting(ctx)
         return await _show_form(ctx, meeting, _fields_of(meeting, ctx.zone))
+    if ctx.query("copy"):
+        original = await ctx.client.get_meeting(ctx.query("copy"))
+        return await _show_form(ctx, None, _fields_of_copy(original, ctx.zone))
     defaults = {
         "quorum_counts": ["represented"],
         "check_in": ["self"],
@@ -115,6 +120,19 @@ async def settings(ctx: DeskContext) -> Response:
         "groups": await _usual_groups(ctx),
     }
     return await _show_form(ctx, None, defaults)
+
+
+def _fields_of_copy(original: Meeting, zone: str) -> FormFields:
+    """Return the form for a new meeting with the settings of another, and without its date."""
+    terms = original.terms
+    fields = {
+        "audience": terms.audience,
+        "codes": terms.codes or LASTING_CODES,
+        "copy": original.name,
+        "officers_see_voters": "yes" if terms.officers_see_voters else "",
+        "starts": "",
+    }
+    return {**_fields_of(original, zone), **{name: [value] for name, value in fields.items()}}
 
 
 def _fields_of(meeting: Meeting, zone: str) -> FormFields:
@@ -129,6 +147,7 @@ def _fields_of(meeting: Meeting, zone: str) -> FormFields:
         "paper": "yes" if terms.paper else "",
         "proxies": "yes" if terms.max_proxies else "no",
         "quorum_counts": quorum.counts if quorum else "represented",
+        "roll_call": "yes" if terms.roll_call else "",
         "starts": format_timestamp(from_microseconds(terms.starts_us), zone)
         if terms.starts_us
         else "",
@@ -190,8 +209,12 @@ async def _usual_groups(ctx: DeskContext) -> list[str]:
 
 async def _create(ctx: DeskContext, terms: MeetingTerms) -> Response:
     names = names_for(terms.title)
+    create = create_meeting
+    if ctx.form.is_set("copy"):
+        original = await ctx.client.get_meeting(ctx.form.value("copy"))
+        create = partial(copy_meeting, original=original)
     name, warnings = await ctx.desk.run(
-        lambda client: create_meeting(client, ctx.desk.codes(), terms, names, ctx.action_id)
+        lambda client: create(client, ctx.desk.codes(), terms, names, ctx.action_id)
     )
     return after_saving(ctx, warnings, name)
 
@@ -247,6 +270,7 @@ def parse_terms(form: DeskForm, meeting_id: bytes, zone: str) -> MeetingTerms:
         codes=codes if codes in {ELECTION_CODES, LASTING_CODES} else "",
         audience=MEMBERS if form.value("audience") == MEMBERS else PUBLIC,
         officers_see_voters=form.is_set("officers_see_voters"),
+        roll_call=form.is_set("roll_call"),
     )
     return with_paper(terms, allowed=form.is_set("paper"))
 

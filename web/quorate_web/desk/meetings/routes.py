@@ -3,6 +3,7 @@
 from starlette.routing import Route
 
 from quorate_web.desk.meetings import (
+    amendments,
     chair,
     chair_actions,
     codes,
@@ -30,6 +31,7 @@ ROUTES = [
     Route("/meeting/vote", meeting_votes.form),
     Route("/meeting/vote", meeting_votes.save, methods=_POST),
     Route("/meeting/vote/delete", meeting_votes.delete, methods=_POST),
+    Route("/meeting/vote/keep", amendments.keep, methods=_POST),
     Route("/meeting", chair.chair),
     Route("/meeting/projector", chair.projector),
     Route("/meeting/begin", chair_actions.begin, methods=_POST),

@@ -24,7 +24,7 @@ from quorate_counting.questions import Question
 from quorate_counting.written_names import split_answer
 from quorate_office.accepted_names import accepted_names
 from quorate_office.answer_lines import describe_reviewed_answer
-from quorate_office.meetings import turnout, votes
+from quorate_office.meetings import turnout, votes, weighting
 from quorate_office.paper import Poll, marking
 from quorate_record.write_in_review import Accepted
 from quorate_web.desk.meetings.meeting_request import read_names
@@ -43,6 +43,8 @@ class Named(NamedTuple):
     name: str
     holder: str = ""
     on_paper: bool = False
+    weight: int | None = None
+    """It is set in a roll call of members who have weights."""
 
 
 class Missing(NamedTuple):
@@ -141,6 +143,9 @@ async def read_roll_call(ctx: DeskContext, meeting: Meeting) -> list[tuple[str, 
     rows = await ctx.client.list_roll_call(vote.name)
     entitled = await ctx.client.get_entitled(meeting.name, vote.name)
     unlisted = await _read_named(ctx, meeting, entitled, set(entitled.voters.values()))
+    if weighting.names_weights(meeting, vote):
+        for number, member in unlisted.items():
+            unlisted[number] = member._replace(weight=entitled.weights.get(number, 1))
     accepted: Accepted = {}
     if any(question.write_ins for question in vote.draft.questions):
         accepted = accepted_names(await ctx.client.read_audit_log(), vote.name)

@@ -210,6 +210,15 @@ def test_actions_of_the_meeting_floor_need_format_6_and_enter_no_record():
     hall.given(*documents)
 
 
+def test_roll_call_for_a_whole_meeting_needs_format_9_and_survives_a_restart():
+    hall = prepared()
+    by_name = put_meeting(replace(TERMS, roll_call=True), TERMS)
+    assert set(hall.batch(by_name, version=DataFormat.V8)) == {Outcome.MALFORMED}
+    hall.batch(by_name, version=DataFormat.V9)
+    hall.restart()
+    assert hall.meeting.terms.roll_call
+
+
 @pytest.mark.parametrize("flag", ["roll_call", "by_hands"])
 def test_only_a_meeting_has_roll_calls_and_hands(flag):
     assert Club().refuses(actions.draft(actions.define(**{flag: True}))) is Outcome.MALFORMED
