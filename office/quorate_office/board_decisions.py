@@ -236,4 +236,4 @@ def _title_of(wording: str) -> str:
         return line
     beginning = line[:_MAX_TITLE_CHARS]
     whole_words, _, _ = beginning.rpartition(" ")
-    return f"{whole_words or beginning} …"
+    return f"{whole_words or beginning}…"

@@ -9,6 +9,7 @@ import pytest
 
 from lifecycle import (
     test_absence,
+    test_board,
     test_bylaws,
     test_disclosures,
     test_remarks,
@@ -94,6 +95,7 @@ def test_the_gate_takes_every_kind_of_step_and_mishap():
     scripted = {step.__name__ for step in SCRIPTED}
     assert set(" ".join(GATE.values()).split()) == KINDS - scripted
     written_steps = [*test_sign_in.STEPS, *test_absence.STEPS, *test_disclosures.BEGINNING]
+    written_steps += test_board.STEPS
     for steps, _ in (test_restores.STORIES | test_bylaws.STORIES).values():
         written_steps += steps
     for steps in (test_wrong_clock.STORIES | test_remarks.STORIES).values():

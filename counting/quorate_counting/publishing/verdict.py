@@ -99,6 +99,7 @@ def announcement(words: CountWording) -> str:
         *_describe_misplaced_answers(words),
         *_describe_weighting(words),
         *_describe_missed_majorities(words),
+        *_describe_missed_share_of_all(words),
         *standing_ties,
         *describe_tied_winners(words),
         *_describe_withdrawals(words),
@@ -313,6 +314,14 @@ def _describe_missed_majorities(words: CountWording) -> Iterator[str]:
         yield gettext("The majority by shares was missed.")
     else:
         yield gettext("The majority by weight was missed.")
+
+
+def _describe_missed_share_of_all(words: CountWording) -> Iterator[str]:
+    """Yield what a rejected motion needed, if silence counts against it: "3 yes, 0 no" can fail."""
+    majority = words.question.majority
+    is_of_all = majority is not None and majority.of == "entitled"
+    if is_of_all and words.result.decision == "rejected" and not words.result.heads:
+        yield from _describe_majority(words)
 
 
 def _describe_majority(words: CountWording) -> Iterator[str]:

@@ -225,6 +225,11 @@ class BackgroundSender:
         finally:  # it may have noted one mail, and failed at the next
             self._may_have_left_runs = True
 
+    def start_automatic_mail(self) -> None:
+        """Like `note_automatic_mail`, and begin the runs without waiting for the next `_watch`."""
+        self.note_automatic_mail()
+        self._watch()
+
     def _watch(self) -> None:
         """Stop the runs that another desk has paused, and continue those that nobody works on."""
         is_shared = sharing.is_shared(self._folder)

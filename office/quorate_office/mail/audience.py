@@ -21,6 +21,8 @@ from quorate_client import (
 )
 from quorate_client.errors import local_error
 from quorate_counting.definition import LASTING_CODES, Definition
+from quorate_counting.display import visible
+from quorate_counting.publishing.markdown import to_text
 from quorate_counting.publishing.publication import Publication
 from quorate_office.election_toml import read_election_file
 from quorate_office.letters.annulled import describe_annulled
@@ -67,6 +69,7 @@ class Audience:
         meeting: what a mail about a meeting says, and to whom it is limited.
         participation: who has voted, for a result. Until `with_participation`, it names nobody.
         roll_call: who voted how, for the result of a roll call.
+        wording: the paragraphs of a board's decision, which each mail with its link has in full.
     """
 
     election: LetterElection
@@ -84,6 +87,7 @@ class Audience:
     meeting: MeetingMail | None = None
     participation: Participation | None = None
     roll_call: RollCall | None = None
+    wording: Sequence[str] = ()
 
     @property
     def readers(self) -> frozenset[str] | None:
@@ -192,6 +196,9 @@ def _voting_subject(client: Client, name: str, election: Election, kind: Kind) -
     subject = Audience(
         described, identity_of(election), letters=(), skipped={}, only=(), is_verified=is_verified
     )
+    if election.is_decision:
+        definition = client.get_election_details(name).definition
+        subject = replace(subject, wording=_whole_wording(definition))
     if kind == Kind.CORRECTION:
         details = client.get_election_details(name)
         corrected = _with_corrections(described, details)
@@ -199,6 +206,15 @@ def _voting_subject(client: Client, name: str, election: Election, kind: Kind) -
     if kind != Kind.INVITATION and election.HasField("paper"):
         return replace(subject, on_paper=_marked_for_paper(client, election))
     return subject
+
+
+def _whole_wording(definition: Definition) -> list[str]:
+    """Return each question with its description, and then the election's description."""
+    paragraphs: list[str] = []
+    for question in definition.questions:
+        paragraphs += [question.text, to_text(question.description)]
+    paragraphs.append(to_text(definition.description))
+    return [visible(paragraph, keep="\n\t") for paragraph in paragraphs if paragraph]
 
 
 def _with_corrections(election: LetterElection, details: ElectionDetails) -> LetterElection:

@@ -100,6 +100,7 @@ class Composer:
         news: a meeting's changes or results.
         participation: who has voted, for a result.
         roll_call: who voted how, for the result of a roll call.
+        ballot_wording: the paragraphs of a board's decision, for a mail with its link.
     """
 
     def __init__(  # noqa: PLR0913 - all that a mail is made of
@@ -115,6 +116,7 @@ class Composer:
         news: News | None = None,
         participation: Participation | None = None,
         roll_call: RollCall | None = None,
+        ballot_wording: Sequence[str] = (),
     ) -> None:
         if mailing.ballot is None:
             raise ValueError("mail is about one election")
@@ -127,6 +129,7 @@ class Composer:
         self._publication = publication
         self._participation = participation
         self._roll_call = roll_call
+        self._ballot_wording = ballot_wording
         self._wording = Wording(language, mailing.conventions.shares_word)
         self._text = cache(self._wording.plain)  # most texts are the same for every voter
         self._title = one_line(self._election.title or self._election.name)
@@ -158,7 +161,8 @@ class Composer:
             return [self._wording.cancelled(self._mailing)]
         if self._election.meeting:
             return self._meeting_paragraphs()
-        return [*_corrections(self._election, self.language), *self._period()]
+        corrections = _corrections(self._election, self.language)
+        return [*self._ballot_wording, *corrections, *self._period()]
 
     def _round_passages(self) -> list[Passage]:
         """Return what a result says about its run-offs, or about the round before it."""

@@ -218,6 +218,7 @@ class Mailer(Carrier, Reminders, Tracking):
             news=news,
             participation=subject.participation,
             roll_call=subject.roll_call,
+            ballot_wording=subject.wording,
         )
 
     def check_account(self, plan: Plan) -> None:

@@ -6,6 +6,7 @@ changes the model to match. It raises NothingToDoError before it does anything, 
 
 from lifecycle.steps import (
     absence,
+    board,
     changes,
     clocks,
     corrections,
@@ -57,6 +58,8 @@ SCRIPTED = (
     absence.call_for_proxies,
     absence.send_apologies,
     absence.follow_instructions,
+    board.name_board,
+    board.decide_by_mail,
     changes.move_meeting,
     clocks.wrong_clock,
     corrections.add_remarks,

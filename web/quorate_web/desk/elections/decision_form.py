@@ -121,7 +121,7 @@ async def open_and_send(ctx: DeskContext) -> Response:
 
 async def _send_mail(ctx: DeskContext, name: str) -> Response:
     """Begin the invitations without waiting for the desk's job, and go to the election."""
-    await asyncio.to_thread(sender_of(ctx.desk).note_automatic_mail)
+    await asyncio.to_thread(sender_of(ctx.desk).start_automatic_mail)
     return redirect("/election", name=name)
 
 
