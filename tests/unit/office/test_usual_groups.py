@@ -4,11 +4,11 @@ from types import SimpleNamespace
 
 import pytest
 
-from quorate_client import ElectionState
+from quorate_client import ElectionState, MeetingState
+from quorate_client.meeting_models import MeetingSummary
 from quorate_common.sample_members import GROUP
 from quorate_office.elections.usual_groups import usual_groups
 from quorate_proto.v1.election_pb2 import Election
-from quorate_proto.v1.meeting_pb2 import MeetingSummary
 
 GROUPS = ["Guests", "Juniors", "Seniors"]
 
@@ -19,6 +19,12 @@ def election(day, groups, *, ends_on=0, **fields):
     held.announce_time.FromSeconds(day * 86_400)
     held.end_time.FromSeconds((ends_on or day + 1) * 86_400)
     return held
+
+
+def meeting(starts_us, group):
+    return MeetingSummary(
+        name="agm", title="", state=MeetingState.ENDED, starts_us=starts_us, groups=(group,)
+    )
 
 
 def cluster_with(*elections, meetings=()):
@@ -63,7 +69,7 @@ def test_unusual_election_sets_no_precedent(later):
 def test_meeting_follows_the_last_meeting_or_else_the_last_election():
     board = election(1, ["Seniors"])
     assert usual_groups(cluster_with(board), GROUPS, is_meeting=True) == ["Seniors"]
-    meetings = [MeetingSummary(groups=[GROUP]), MeetingSummary(groups=["Juniors"])]
+    meetings = [meeting(3, GROUP), meeting(2, "Juniors"), meeting(1, "Guests")]
     cluster = cluster_with(board, meetings=meetings)
     assert usual_groups(cluster, GROUPS, is_meeting=True) == ["Juniors"]
     assert usual_groups(cluster, GROUPS) == ["Seniors"]
