@@ -13,6 +13,7 @@ from urllib.parse import quote
 
 from lifecycle.committees import check_committee
 from lifecycle.officers.command_line import QUESTION
+from lifecycle.register import check_register
 from lifecycle.results import (
     check_every_form,
     check_roll_calls,
@@ -37,6 +38,7 @@ class Invariants:
     def __init__(self, world):
         self._world = world
         self._checked = set()
+        self._decision_numbers = {}
 
     def check(self):
         world = self._world
@@ -226,6 +228,8 @@ class Invariants:
         erased = frozenset(person.id for person in election.fixed if person.is_erased)
         if self._is_new("committee", election.id, election.is_deleted, erased):
             check_committee(self._world, election)
+            if election.is_decision:
+                check_register(self._world, election, self._decision_numbers)
 
     def _check_record(self, election):
         """Check that a sealed election's record passes the audit, and save it for a restore."""
