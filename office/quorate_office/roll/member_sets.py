@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 from quorate_client.errors import local_error
 from quorate_common import sample_members
-from quorate_office.organisation.mail_account import check_line
+from quorate_counting.display import visible
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.store.locks import retrying
 from quorate_proto.signing.folding import fold
@@ -148,7 +148,9 @@ def _may_join(member: Member) -> bool:
 
 def _checked_name(typed: str) -> str:
     name = " ".join(typed.split())
-    check_line("name", name, MAX_SET_NAME_CHARS)
+    if len(name) > MAX_SET_NAME_CHARS or visible(name) != name:
+        problem = f"enter one line of text, with at most {MAX_SET_NAME_CHARS} characters"
+        raise local_error(problem, code="setting-not-a-line", most=MAX_SET_NAME_CHARS)
     if not fold(name):
         raise local_error("enter a name for the set, such as Board", code="set-name-missing")
     return name
