@@ -15,7 +15,6 @@ from quorate_client.api.deletion import DeletionApi
 from quorate_client.api.elections import ElectionsApi
 from quorate_client.api.electorates import ElectorateApi
 from quorate_client.api.erasure import ErasureApi
-from quorate_client.api.follow_ups import FollowUpApi
 from quorate_client.api.meetings import MeetingsApi
 from quorate_client.api.paper import PaperApi
 from quorate_client.api.roll import RollApi
@@ -38,7 +37,6 @@ class AsyncClient(
     WithheldApi,
     DecisionsApi,  # for officers, but it must come before ElectionsApi
     ElectionsApi,
-    FollowUpApi,
     SealedVotingApi,
     MeetingsApi,
     # Officers

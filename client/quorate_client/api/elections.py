@@ -1,7 +1,7 @@
 """Queries about elections and their results, and streams that report their changes."""
 
 from collections.abc import AsyncGenerator, AsyncIterator, Sequence
-from contextlib import aclosing
+from contextlib import aclosing, suppress
 from datetime import UTC
 
 from quorate_client import validation
@@ -16,7 +16,11 @@ from quorate_proto.v1 import election_pb2
 from quorate_proto.v1.election_pb2 import (
     AnswerCount,
     Election,
+    GetRemovalRequest,
+    GetRoundsRequest,
+    GetRoundsResponse,
     MyElection,
+    Removal,
     WatchElectionResponse,
     WatchElectionsResponse,
 )
@@ -94,6 +98,50 @@ class ElectionsApi(ClientBase):
             unlike_at_most=response.unlike_at_most,
             excess_votes=dict(response.excess_votes),
         )
+
+    async def get_removal(
+        self, name: str = "", *, by: Credential | None = None, code_lookup: bytes = b""
+    ) -> Removal | None:
+        """Return why an election or a meeting is gone, until its name is used again.
+
+        That is an election that was annulled before its first ballot, or a meeting that was
+        deleted before its end. If it was for members only, a member gives their key or token as
+        `by`, or the lookup key of their code. Without `name`, that code finds it.
+        """
+        request = GetRemovalRequest(
+            name=validation.text(name, "name"),
+            read_token=self._read_token(name),
+            code_lookup=code_lookup,
+            as_officer=self._is_reading_officer(),
+        )
+        call = self._new_call()
+        if by is not None:
+            request.token = await self._get_token(call, by)
+        route, _ = self._listing_route()
+        with suppress(NotFound, LocalError):  # the latter if the nodes are too old
+            response = await call.run(
+                route,
+                lambda channel: ElectionServiceStub(channel).GetRemoval,
+                request,
+                mutates=False,
+            )
+            return response.removal
+        return None
+
+    async def get_rounds(self, name: str) -> GetRoundsResponse:
+        """Return an election's run-offs as `later`, and the round that it follows as `earlier`.
+
+        Raises NotFound.
+        """
+        self._check_open()
+        try:
+            return await self._read(
+                lambda channel: ElectionServiceStub(channel).GetRounds,
+                GetRoundsRequest(name=validation.text(name, "name")),
+                name,
+            )
+        except LocalError:  # the nodes are too old
+            return GetRoundsResponse()
 
     def list_elections(
         self, *, page_size: int = 100, past_decisions: bool = True
