@@ -1,4 +1,4 @@
-"""What the words of a question's answers mean: yes, no and abstain, and people or things.
+"""The words for yes, no and abstain, and whether a question has them in the right positions.
 
 A motion's choices, and the grades of `yes-no-abstain`, count by their position: a motion's first
 choice is yes, whatever it is called. So the choices ["Nein", "Ja"] would turn the result around.
@@ -7,36 +7,18 @@ program that signs a definition checks the words of all languages, with this mod
 
 A *sure* word, such as "Aye", has only one meaning. `vocabulary/` lists those. Any other answer is
 *unsure*: nothing is guessed about it, and the officer is asked to name its meaning.
-
-People are "elected", and things such as places or dates "chosen". That never affects a count.
-
-1. A question's `elects_people` decides, if it has that field.
-2. Otherwise its wording suggests people, unless most choices are plainly things. "Chosen" above a
-   board's names does more harm than "elected" beside a dish.
-3. New questions get the field only where it differs from the suggestion, since older releases
-   cannot read it. No node and no audit's verdict depends on the suggestion.
 """
 
 import re
-from dataclasses import replace
 from typing import NamedTuple
 
 from quorate_counting.questions import MOTION_CHOICES, YES_NO_GRADES, Question, QuestionError
-from quorate_counting.result import Result
 from quorate_counting.vocabulary import Words
 
 _SURE_WORDS = {answer: Words(f"<answers.{answer.lower()}>") for answer in MOTION_CHOICES}
 _CLAUSE_END = re.compile(r"[,:;(/]| [-\N{EN DASH}\N{EM DASH}] ")
 _BEFORE_WORDS = re.compile(r"[\W\d_]*(?:[A-Ca-c][.)] )?")  # a number, a letter or an emoji
 _UP_TO_LAST_LETTER = re.compile(r".*[^\W\d_]", re.DOTALL)
-_REMARK = re.compile(r"[,(:]| [-\u2013] ")
-"""The start of a remark after a name, as in "Ann Lee (treasurer)"."""
-_NUMBER_BEFORE_NAME = re.compile(r"^\d+[.)] (?=\D+ \D+$)")
-"""The number in "1. Ann Lee", but not that in "14. März"."""
-_ASKS_WHO = Words(r"(?:^|[.:?] )¿?<questions.who>\b")
-"""A sentence that begins with a word such as "Who", from `questions.who` in `vocabulary/`."""
-_WHOLE_QUESTION = re.compile(r"\w [^:?]*\w[^:?]*\?\s*$")
-"""A question of several words, such as "Where to?", and not an office such as "Chair?"."""
 
 
 class Reading(NamedTuple):
@@ -124,60 +106,3 @@ def _extract_first_clause(name: str) -> str:
         return clause  # "No 5" is no answer
     words = _UP_TO_LAST_LETTER.match(clause)
     return words[0] if words else ""
-
-
-def elects_people(question: Question) -> bool:
-    """Return whether the winners are called "elected". If not, they are "chosen"."""
-    if question.elects_people is not None:
-        return question.elects_people
-    return suggests_people(question)
-
-
-def suggests_people(question: Question) -> bool:
-    """Return whether a question's text and choices suggest that it elects people."""
-    if question.counting_method.lists:
-        return True
-    names = [question.choices[choice] for choice in question.candidates]
-    things = [name for name in names if _looks_like_thing(name)]
-    if _WHOLE_QUESTION.search(question.text):  # as in "Where shall we meet?": Berlin or Paris
-        things += [name for name in names if name not in things and len(name.split()) == 1]
-    if 2 * len(things) <= len(names):
-        return True
-    return any(_ASKS_WHO.search(line) for line in question.text.splitlines())
-
-
-def listed_question(question: Question, result: Result) -> Question:
-    """Return a counted question without the accepted write-ins, which must not change the word."""
-    if result.write_ins is None:
-        return question
-    listed = tuple(name for name in question.choices if name not in result.write_ins.names)
-    return replace(question, choices=listed)
-
-
-def without_needless_statement(question: Question) -> Question:
-    """Return the question without `elects_people`, if its wording suggests the same."""
-    if question.elects_people is None or question.elects_people != suggests_people(question):
-        return question
-    return replace(question, elects_people=None)
-
-
-def worded_like(first: Question, runoff: Question) -> Question:
-    """Return a run-off that keeps the first round's word, though it has fewer choices."""
-    if "elects_people" not in runoff.counting_method.options:
-        return runoff
-    return without_needless_statement(replace(runoff, elects_people=elects_people(first)))
-
-
-def _looks_like_thing(name: str) -> bool:
-    """Return whether a choice is plainly no person, such as "The lake", "14 March" or "Yes".
-
-    A person's name rarely begins with a digit, or begins with a capital and ends with a word in
-    lower case. A remark after a comma, a bracket or a dash does not count.
-    """
-    without_remark = _REMARK.split(_NUMBER_BEFORE_NAME.sub("", name))[0]
-    words = without_remark.split()
-    if not words or sure_meaning(name):
-        return True
-    first_initial = words[0][0]
-    last_initial = words[-1][0]
-    return first_initial.isdigit() or (first_initial.isupper() and last_initial.islower())

@@ -112,7 +112,7 @@ class Question:
         write_ins: voters may write in names. Each counts towards `min` and `max` like a choice.
             `choices` may then be empty.
         elects_people: the winners are "elected", or else "chosen". None follows the wording; see
-            `answer_words.py`.
+            `people.py`.
     """
 
     id: str

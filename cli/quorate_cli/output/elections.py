@@ -12,9 +12,9 @@ from quorate_cli.output.times import format_iso, format_time
 from quorate_client import ElectionDetails, ElectionState, SealedTerms
 from quorate_client.api.clock import has_ended_early
 from quorate_client.validation import from_microseconds
-from quorate_counting.answer_words import elects_people
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES, MEMBERS, Definition
 from quorate_counting.details import ChoiceDetails
+from quorate_counting.people import elects_people
 from quorate_counting.publishing.rule_wording import (
     describe_reading,
     describe_rules,

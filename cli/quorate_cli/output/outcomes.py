@@ -1,7 +1,7 @@
 """Messages and exceptions for the outcomes in the gRPC API."""
 
 from quorate_cli.streams import INTERRUPTED
-from quorate_client import Interrupted, QuorateError, Unknown
+from quorate_client import GetResultsOutcome, Interrupted, QuorateError, Results, Unknown
 from quorate_client.models import Outcome
 from quorate_proto.clock_advice import CLUSTER_CLOCK_AHEAD
 
@@ -210,3 +210,9 @@ def require_outcome(outcome: Outcome, *accepted: Outcome, reason: str = "") -> s
     if outcome not in accepted:
         raise rejected(outcome.name, reason)
     return outcome.name
+
+
+def require_available(results: Results) -> None:
+    """Raise Rejected if there is no result yet."""
+    reason = results.annulled_because or results.waits_for
+    require_outcome(results.outcome, GetResultsOutcome.AVAILABLE, reason=reason)

@@ -10,9 +10,9 @@ from rich.cells import cell_len, chop_cells
 
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line
-from quorate_cli.output.outcomes import require_outcome
+from quorate_cli.output.outcomes import require_available
 from quorate_cli.output.widths import truncate
-from quorate_client import GetResultsOutcome, Results
+from quorate_client import Results
 from quorate_counting import Question, Result, Round
 from quorate_counting.display import visible
 from quorate_counting.publishing.charts import best_first, marks, totals_chart
@@ -295,12 +295,6 @@ def _election_lines(publication: Publication) -> Iterator[str]:
 
 def _one_line(text: str) -> str:
     return " ".join(text.split())
-
-
-def require_available(results: Results) -> None:
-    """Raise Rejected if there is no result yet."""
-    reason = results.annulled_because or results.waits_for
-    require_outcome(results.outcome, GetResultsOutcome.AVAILABLE, reason=reason)
 
 
 def counts_of(results: Results) -> list[dict[str, object]]:

@@ -10,7 +10,7 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from quorate_counting.answer_words import elects_people, listed_question
+from quorate_counting.people import elects_people, listed_question
 from quorate_counting.questions import (
     MOTION_CHOICES,
     NO,

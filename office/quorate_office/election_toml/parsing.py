@@ -20,13 +20,9 @@ from quorate_client.padding import padded_length
 from quorate_client.validation import parse_duration, parse_time
 from quorate_common.files.parsing import ParseError, decode_text, parse_toml
 from quorate_common.messages import Message, message_of
-from quorate_counting.answer_words import (
-    answers_field,
-    check_answer_order,
-    unsure,
-    without_needless_statement,
-)
+from quorate_counting.answer_words import answers_field, check_answer_order, unsure
 from quorate_counting.definition import MAX_PAPER_S, Definition, DefinitionError
+from quorate_counting.people import without_needless_statement
 from quorate_counting.questions import Question, QuestionError
 from quorate_office.election_toml.details import AttachmentCollector
 from quorate_office.election_toml.errors import ElectionFileError, FieldPath, Table, describe_error

@@ -14,9 +14,9 @@ from datetime import datetime
 from quorate_client import LocalError, SealedElection, SealedTerms, WrittenElection, validation
 from quorate_client.errors import local_error
 from quorate_common.data_format import DataFormat
-from quorate_counting.answer_words import listed_question, worded_like
 from quorate_counting.decision import runoff_candidates, runoff_question, with_candidates
 from quorate_counting.definition import MEMBERS, PUBLIC, Definition, DefinitionError
+from quorate_counting.people import listed_question, worded_like
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.questions import Question
 from quorate_counting.result import Result

@@ -6,7 +6,7 @@ import pytest
 
 from quorate_common.data_format import DataFormat
 from quorate_counting import Majority, count
-from quorate_counting.answer_words import elects_people, listed_question
+from quorate_counting.people import elects_people, listed_question
 from quorate_counting.questions import Question, needs_format_9
 from quorate_counting.result import WriteIns
 from quorate_office.election_toml import ElectionFileError, parse_election_table

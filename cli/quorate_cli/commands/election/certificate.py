@@ -10,7 +10,7 @@ import typer
 from quorate_cli.options.common import NameArgument, Settings, file_option, with_settings
 from quorate_cli.options.locale import Language, check_zone, document_language, readable_settings
 from quorate_cli.output import console
-from quorate_cli.output.results import require_available
+from quorate_cli.output.outcomes import require_available
 from quorate_client.files.io import write_file
 from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH
 from quorate_office.code_count import count_in_folder

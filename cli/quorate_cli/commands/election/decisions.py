@@ -37,8 +37,8 @@ from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
 from quorate_cli.output.console import with_names
 from quorate_cli.output.elections import voting_period
+from quorate_cli.output.outcomes import require_available
 from quorate_cli.output.progress import electorate_progress
-from quorate_cli.output.results import require_available
 from quorate_cli.output.times import format_iso
 from quorate_client import Client, WrittenElection
 from quorate_client.validation import from_microseconds

@@ -16,8 +16,7 @@ from quorate_cli.options.common import (
     with_settings,
 )
 from quorate_cli.output import console
-from quorate_cli.output.outcomes import Deleted, rejected
-from quorate_cli.output.results import require_available, result_lines
+from quorate_cli.output.outcomes import Deleted, rejected, require_available
 from quorate_client import Client, NotFound
 from quorate_client.files.io import write_file
 from quorate_counting.display import visible
@@ -116,7 +115,7 @@ def result(  # noqa: PLR0913 - as many ways to write it
 def _totals(publication: Publication, form: Format) -> bytes:
     """Return the result as everybody gets it."""
     if form is Format.TABLE:
-        return _encode_lines(result_lines(publication))
+        return _table(publication)
     if form is Format.HTML:
         from quorate_counting.publishing.export import write_page  # noqa: PLC0415 - loads Jinja
 
@@ -124,7 +123,10 @@ def _totals(publication: Publication, form: Format) -> bytes:
     return _WRITERS[form](publication)
 
 
-def _encode_lines(lines: Iterable[str]) -> bytes:
+def _table(publication: Publication, further_lines: Iterable[str] = ()) -> bytes:
+    from quorate_cli.output.results import result_lines  # noqa: PLC0415 - scripts need no table
+
+    lines = [*result_lines(publication), *further_lines]
     return "".join(f"{visible(line)}\n" for line in lines).encode()
 
 
@@ -145,8 +147,7 @@ def _with_names(client: Client, publication: Publication, form: Format) -> bytes
     if roll_call is None:
         raise rejected("ELECTION_ANNULLED")  # since its result was read
     if form is Format.TABLE:
-        names = output.roll_call_lines(roll_call, publication)
-        return _encode_lines([*result_lines(publication), *names])
+        return _table(publication, output.roll_call_lines(roll_call, publication))
     document = json.loads(write_json(publication))
     document["roll_call"] = output.roll_call_json(roll_call, publication)
     return (json.dumps(document, indent=2) + "\n").encode()

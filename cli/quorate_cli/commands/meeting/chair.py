@@ -33,8 +33,8 @@ from quorate_cli.output.meetings import (
     vote_json,
     vote_traits,
 )
-from quorate_cli.output.outcomes import Rejected
-from quorate_cli.output.results import require_available, result_lines
+from quorate_cli.output.outcomes import Rejected, require_available
+from quorate_cli.output.results import result_lines
 from quorate_cli.output.times import format_time
 from quorate_client import Client, Meeting, MeetingState, MeetingVote, VoteState
 from quorate_client.validation import from_microseconds

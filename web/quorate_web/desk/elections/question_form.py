@@ -9,12 +9,8 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import cast
 
-from quorate_counting.answer_words import (
-    answers_field,
-    named_answers,
-    suggests_people,
-    sure_meaning,
-)
+from quorate_counting.answer_words import answers_field, named_answers, sure_meaning
+from quorate_counting.people import suggests_people
 from quorate_counting.questions import (
     MAX_CHOICES,
     MOTION_CHOICES,

@@ -3,9 +3,9 @@
 from dataclasses import replace
 from typing import NamedTuple
 
-from quorate_counting.answer_words import elects_people
 from quorate_counting.definition import Definition
 from quorate_counting.display import isolated
+from quorate_counting.people import elects_people
 from quorate_counting.publishing.rule_wording import (
     describe_quorum,
     describe_reading,
