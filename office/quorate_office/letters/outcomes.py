@@ -53,9 +53,12 @@ def describe_election(
     roll_call: RollCall | None = None,
     conventions: Conventions = USUAL_CONVENTIONS,
 ) -> list[str]:
-    """Return paragraphs: each question with its outcome, and what else is published."""
+    """Return paragraphs: any remarks, each question with its outcome, and the other notes."""
     gettext = translations(language, conventions.shares_word).gettext
     paragraphs: list[str] = []
+    # A mail that is sent again for a remark has the first one's subject, so the news comes first.
+    if remarks := _remarks(publication, language, zone, conventions):
+        paragraphs.append("\n".join(remarks))
     named_votes = describe_roll_call(roll_call, publication, gettext, one_line)
     for index, (question, result) in enumerate(publication.counted):
         question_text = "\n".join(one_line(line) for line in question.text.splitlines())
@@ -63,8 +66,6 @@ def describe_election(
         paragraphs.append(f"{question_text}\n{outcome}".strip())
         if named_votes:
             paragraphs.append(_named_votes(named_votes[index], language))
-    if remarks := _remarks(publication, language, zone, conventions):
-        paragraphs.append("\n".join(remarks))
     notes = [*publication.about_sealed[FOOTER_LINES:], *_notes(publication, gettext)]
     if last_paragraph := "\n".join(one_line(note) for note in notes):
         paragraphs.append(last_paragraph)

@@ -72,6 +72,12 @@ def test_mail_words_the_remark_in_the_readers_language_and_the_organisations_zon
     assert re.search(r"Anmerkung der Wahlleitung \(Gus Gray, .*28\. Februar 2031, 00:06", mail)
 
 
+def test_mail_has_the_remark_before_the_count():
+    first_paragraph, *others = describe_election(with_remark(), "en")
+    assert TEXT in first_paragraph
+    assert others == describe_election(PLAIN, "en")
+
+
 @pytest.mark.parametrize("character", ["\x1b", "\u202e"])
 def test_control_characters_in_a_remark_or_a_name_are_escaped(character):
     for form in forms_of(with_remark(f"a{character}b", officer=f"c{character}d")):
