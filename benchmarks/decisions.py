@@ -58,6 +58,7 @@ PAGES: Mapping[str, str] = {
     "Register, a common word": "/decisions?q=boat",
     "Register, a rare word": "/decisions?q=regatta",
     "Register, a director's name": "/decisions?q=Member+03",
+    "Register, to print": "/decisions/print",
     "Form of a decision": "/decision/new",
     "An open decision": "/election?name=open",
     "A past decision": "/election?name=decision-1",
@@ -87,6 +88,13 @@ PAGES: Mapping[str, str] = {
     "Check and repair": "/settings/check",
     "After a restore": "/restored",
 }
+ON_REQUEST: Mapping[str, str] = {
+    "Print all": "/decisions/print?all=1",
+    "Save all as CSV": "/decisions.csv",
+    "Erase: search all texts": "/voter/erase?name=Member+01&all=1",
+    "Check now": "/settings/check?all=1",
+}
+"""Buttons that read everything. They are timed once, and have no limit."""
 
 
 class Office(ExitStack):
@@ -204,10 +212,9 @@ def main() -> int:
             for name, path in PAGES.items()
             if options.only in name
         ]
-        most = offices[-1]
-        for name, path in (("print", "/decisions/print"), ("CSV", "/decisions.csv")):
+        for name, path in ON_REQUEST.items():
             if options.only in name:
-                print(f"All {sizes[-1]} as {name}: {most.time_ms(path) / 1000:.1f} s")
+                _print_row(name, *(f"{office.time_ms(path):.0f}" for office in offices))
     return int(max(ratios, default=0) > MAX_RATIO)
 
 

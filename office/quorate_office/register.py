@@ -111,6 +111,11 @@ def list_page(client: Client, selection: Selection, skip: int, size: int) -> Lis
     )
 
 
+def count(client: Client, selection: Selection) -> int:
+    """Return the number of selected decisions."""
+    return list_page(client, selection, skip=0, size=1).count
+
+
 def list_all(client: Client, selection: Selection) -> list[Decision]:
     """Return all selected decisions, the oldest first."""
     by_name = dict[str, Decision]()  # a new decision moves the others on to the next page

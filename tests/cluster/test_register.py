@@ -1,6 +1,8 @@
 """The register of decisions and the names of a roll call, at a desk on a real node."""
 
 import csv
+import html
+import re
 from collections import Counter
 from datetime import UTC, datetime
 from email import message_from_bytes, policy
@@ -12,7 +14,11 @@ from quorate_office.elections import deleting
 from quorate_office.erasure.eraser import Eraser
 from quorate_office.mail import Kind, Mailer, Request
 from quorate_office.organisation.settings import Organisation
+from quorate_office.roll.credentials import CODES_FILE, open_codes
+from quorate_office.roll.members import add_member
+from quorate_office.store import salvage
 from quorate_office.store.database import Store
+from quorate_web.desk import long_history
 from quorate_web.desk.elections.register import DECISIONS_SHOWN
 from support.clubs.board import NO, YES, Board
 from support.clubs.electorates import announce, import_members
@@ -35,6 +41,9 @@ PAGES = (
     "/mail",
     "/letters",
     "/log",
+    "/decisions/print",
+    "/voter/erase?name=Ada+Ash",
+    "/settings/check",
 )
 
 
@@ -53,6 +62,12 @@ def read(office, path):
     page = office.ada.get(path)
     page.raise_for_status()
     return words_in(page.text)
+
+
+def button_of(office, path):
+    """Return the address of a page's button that reads everything."""
+    [address] = re.findall(r'class="button[^"]*" href="([^"]*all=1)"', office.ada.get(path).text)
+    return html.unescape(address)
 
 
 def send(office, name, kind):
@@ -99,16 +114,19 @@ def test_register_follows_a_decision_through_erasure_and_deletion(office):
     assert "Ada Ash" not in listed
 
 
+@pytest.mark.extended
 def test_further_decisions_add_no_call_no_listed_row_and_no_query_to_a_page(office, monkeypatch):
     board = Board(office.client, office.folder, DIRECTORS)
     costs = Counter()
     run_call = Call.run
     run_query = Store.query
+    is_damaged = salvage.is_damaged
 
     async def counted_call(*arguments, **options):
         response = await run_call(*arguments, **options)
         costs[type(response).__name__] += 1
         costs["listed"] += len(getattr(response, "elections", ()))
+        costs["mentions"] += len(getattr(response, "mentions", ()))
         if type(response).__name__ == "ListActionsResponse":
             costs["listed"] += len(response.rows)
         return response
@@ -117,9 +135,13 @@ def test_further_decisions_add_no_call_no_listed_row_and_no_query_to_a_page(offi
         costs["queries"] += 1
         return run_query(*arguments, **options)
 
+    def counted_scan(*arguments):
+        costs["scans of the store"] += 1
+        return is_damaged(*arguments)
+
     def decide_and_measure(numbers):
         for number in numbers:
-            board.decide(f"boat-{number}", f"Buy boat {number}.", {})
+            board.decide(f"boat-{number}", f"Buy boat {number}. Ask Ada Ash.", {})
             send(office, f"boat-{number}", Kind.RESULTS)
         costs_by_page = {}
         for path in PAGES:
@@ -131,12 +153,44 @@ def test_further_decisions_add_no_call_no_listed_row_and_no_query_to_a_page(offi
 
     monkeypatch.setattr(Call, "run", counted_call)
     monkeypatch.setattr(Store, "query", counted_query)
+    monkeypatch.setattr(salvage, "is_damaged", counted_scan)
+    monkeypatch.setattr(long_history, "MAX_UNASKED", DECISIONS_SHOWN - 1)
     with_few = decide_and_measure(range(DECISIONS_SHOWN))
     with_more = decide_and_measure(range(DECISIONS_SHOWN, DECISIONS_SHOWN + 3))
 
     assert with_more == with_few
     assert with_few["/decisions"]["GetResultsResponse"] >= DECISIONS_SHOWN, "nothing was counted"
+    assert "scans of the store" not in with_few["/settings/check"]
     first_page = read(office, "/")
     assert "chair" in first_page
     assert "Buy boat 12." in first_page
     assert "Buy boat 3." not in first_page
+    printout = read(office, "/decisions/print")
+    assert "only the latest 10 of 13 decisions" in printout
+    assert "Buy boat 2." not in printout
+    whole_printout = read(office, button_of(office, "/decisions/print"))
+    assert "only the latest" not in whole_printout
+    assert whole_printout.count("Ask Ada Ash.") == 13
+
+
+def test_after_many_decisions_buttons_search_for_a_name_and_check_the_store(office, monkeypatch):
+    office.client.annul_election("chair", reason="It would keep Ada from being erased")
+    add_member(office.client, open_codes(office.folder / CODES_FILE), "Ada Ash Junior")
+    Board(office.client, office.folder, DIRECTORS).decide("boat", "Thank Ada Ash.", ANSWERS)
+    send(office, "boat", Kind.RESULTS)
+    (office.folder / "notes.txt").write_text("Call Ada Ash", "utf-8")
+    erasure = "/voter/erase?name=Ada+Ash"
+    whole_plan = read(office, erasure)
+    assert "The election boat has the name" in whole_plan
+    assert "notes.txt" in whole_plan
+    assert "Nothing is wrong" in read(office, "/settings/check")
+
+    monkeypatch.setattr(long_history, "MAX_UNASKED", 0)
+    plan = read(office, erasure)
+    assert "The election boat has the name" not in plan
+    assert "notes.txt" not in plan
+    assert "Another member has the same name: Ada Ash Junior" in plan
+    assert "1 ballot still counts" in plan
+    assert read(office, button_of(office, erasure)) == whole_plan
+    assert "Nothing has been checked yet" in read(office, "/settings/check")
+    assert "Nothing is wrong" in read(office, button_of(office, "/settings/check"))

@@ -52,17 +52,19 @@ class ErasureApi(RollApi, AdminApi):
     """Erases a person from the cluster. `quorate_office.erasure` also cleans officers' files."""
 
     async def plan_erasure(
-        self, name: str, *, spellings: Sequence[str] = ()
+        self, name: str, *, spellings: Sequence[str] = (), skip_mentions: bool = False
     ) -> PlanErasureResponse:
         """Return what the cluster stores about the person with this login id (registrar).
 
         `obstacles` says why they cannot be erased yet. `mentions` lists the texts that would keep
-        the name, or one of up to 20 other `spellings`. Nothing changes.
+        the name, or one of up to 20 other `spellings`. `skip_mentions` saves that search, which
+        reads all texts and the audit log. Nothing changes.
         """
         return await self._plan_erasure(
             PlanErasureRequest(
                 name=validation.text(name, "name"),
                 spellings=validation.texts(spellings, "spellings"),
+                skip_mentions=skip_mentions,
             )
         )
 

@@ -80,6 +80,10 @@ async def plan_erasure(
             "erasing needs data format 5, which the cluster enables once every node runs version "
             "0.3 or newer; finish the upgrade and try again"
         )
+    if request.skip_mentions:
+        return await replica.read_latest(
+            lambda state: _make_plan(state, request, reading_us), timeout_s
+        )
     plan, frozen = await replica.read_latest(
         lambda state: (_make_plan(state, request, reading_us), state.freeze()), timeout_s
     )

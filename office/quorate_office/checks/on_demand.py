@@ -84,6 +84,17 @@ def is_officers_folder(folder: Path) -> bool:
     return any((folder / name).exists() for name in (STORE_FILE, CODES_FILE))
 
 
+def count_mailings(folder: Path) -> int:
+    """Return a store's number of mailings, whose records take most of a check's time.
+
+    It is 0 if they cannot be read: `check_folder` says why.
+    """
+    with suppress(LocalError), Store(folder, create=False, catch_up=False) as store:
+        [(count,)] = store.query("SELECT count(*) FROM mail_batches")
+        return count
+    return 0
+
+
 def check_folder(
     folder: Path, connect: Callable[[], Client], *, repair: bool = False, new_codes_for: str = ""
 ) -> FolderReport:

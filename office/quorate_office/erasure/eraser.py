@@ -39,7 +39,7 @@ from quorate_office.roll.members import remove_member
 from quorate_office.store.locks import is_shared
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, name_key, tidy
 from quorate_proto.signing.erasure import MAX_LISTED, MAX_SPELLINGS
-from quorate_proto.signing.name_search import without_serial
+from quorate_proto.signing.name_search import NameSearch, without_serial
 from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.roll_pb2 import Mention, Obstacle, PlanErasureResponse, Voter
 
@@ -202,9 +202,14 @@ class Eraser:
         people += read_people(self._read_heads(), self._code_lists, _identifiers(roll))
         return people
 
-    def plan(self, login: str) -> Erasure:
-        """Return what `erase` would do. Nothing changes."""
-        survey = self._survey(login)
+    def plan(self, login: str, *, skip_mentions: bool = False) -> Erasure:
+        """Return what `erase` would do. Nothing changes.
+
+        With `skip_mentions`, `remains` lacks the texts and files that mention the person.
+        """
+        survey = self._survey(login, skip_mentions=skip_mentions)
+        if skip_mentions:
+            return _describe(survey, ())
         return _describe(survey, self._remnants_in_files(survey, skip=survey.own_files.files))
 
     def erase(self, login: str, *, wait_s: float | None = TIMEOUT_S) -> Erasure:
@@ -258,14 +263,14 @@ class Eraser:
         heads, _ = read_heads(self._folders, self._code_lists)
         return heads
 
-    def _survey(self, typed_login: str) -> _Survey:
+    def _survey(self, typed_login: str, *, skip_mentions: bool = False) -> _Survey:
         heads = self._read_heads()
         roll = self._client.list_voters(page_size=_PAGE_SIZE)
         login = typed_login
-        nodes = self._client.plan_erasure(login)
+        nodes = self._client.plan_erasure(login, skip_mentions=skip_mentions)
         if not nodes.known and tidy(login) != login:
             login = tidy(login)
-            nodes = self._client.plan_erasure(login)
+            nodes = self._client.plan_erasure(login, skip_mentions=skip_mentions)
 
         traces = Traces(login, names={login: None})
         traces.note(nodes.display_name, number=nodes.number)
@@ -279,6 +284,11 @@ class Eraser:
         own_files = OwnFiles(heads, self._code_lists, identifiers, traces, keeps_number=has_sealed)
         if not nodes.known and not own_files.files and not own_files.databases:
             raise NotFound(_not_found(typed_login, ()))
+
+        if skip_mentions:
+            if not nodes.mentions:  # an older node has searched all the same
+                nodes.mentions.extend(_find_namesakes(roll, traces))
+            return _Survey(nodes, own_files, traces)
 
         # The files may know further spellings, for which the nodes must search their texts too.
         spellings = [
@@ -312,6 +322,17 @@ def _identifiers(people: Sequence[Voter | PlanErasureResponse]) -> set[int | str
         identifiers.add(person.number)
         identifiers.add(person.public_key.hex())
     return identifiers
+
+
+def _find_namesakes(roll: Iterable[Voter], traces: Traces) -> list[Mention]:
+    """Return the other members with the name, since the officer may have meant one of them."""
+    search = NameSearch(traces.names)
+    namesakes = [
+        Mention(place=Mention.PLACE_VOTER, name=voter.name)
+        for voter in roll
+        if voter.name != traces.login and search.is_in(voter.name, voter.display_name)
+    ]
+    return namesakes[:MAX_LISTED]
 
 
 def _is_namesake(login: str, name: str) -> bool:

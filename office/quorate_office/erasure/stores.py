@@ -61,7 +61,8 @@ class StoredPeople:
             for table in _TABLES_BY_PERSON:
                 condition, values = self._person_condition(store, table, login)
                 selected = store.query(f"SELECT * FROM {table.name} WHERE {condition}", values)
-                rows += [dict(zip(store.columns(table), row, strict=True)) for row in selected]
+                columns = store.columns(table)
+                rows += [dict(zip(columns, row, strict=True)) for row in selected]
         return rows
 
     def erase(self, login: str, *, keeps_number: bool = True) -> None:

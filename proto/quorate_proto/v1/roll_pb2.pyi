@@ -759,10 +759,13 @@ class PlanErasureRequest(_message.Message):
     NAME_FIELD_NUMBER: _builtins.int
     SPELLINGS_FIELD_NUMBER: _builtins.int
     ACT_ID_FIELD_NUMBER: _builtins.int
+    SKIP_MENTIONS_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     """the login id"""
     act_id: _builtins.bytes
     """of an earlier attempt, if there was one"""
+    skip_mentions: _builtins.bool
+    """leave `mentions` empty, which saves a search of all texts; older nodes ignore it"""
     @_builtins.property
     def spellings(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
         """other names of the person, to search for; at most 20"""
@@ -773,10 +776,11 @@ class PlanErasureRequest(_message.Message):
         name: _builtins.str = ...,
         spellings: _abc.Iterable[_builtins.str] | None = ...,
         act_id: _builtins.bytes = ...,
+        skip_mentions: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["act_id", b"act_id", "name", b"name", "spellings", b"spellings"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["act_id", b"act_id", "name", b"name", "skip_mentions", b"skip_mentions", "spellings", b"spellings"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -419,7 +419,7 @@ def _refusal(ctx: DeskContext, error: QuorateError) -> Response:
     code = getattr(message_of(error), "code", "")
     reason = describe_error(error)
     if code == "store-damaged" and ctx.request.method == "GET":
-        return redirect("/settings/check", language=ctx.chosen_language)
+        return redirect("/settings/check", all="1", language=ctx.chosen_language)
     if isinstance(error, Unknown):
         return ctx.show_message(UNKNOWN[0], reason, status=503, again=ctx.filled)
     if isinstance(error, NotDone | sharing.StoreConflictError | sharing.LeaseLostError):

@@ -215,6 +215,8 @@ def annul(
     again. Otherwise its ballots are discarded. In both cases the members' links show the reason,
     and `quorate mail cancellation` tells those who were invited.
 
+    A board's decision is never removed. It keeps its name and its number in the register.
+
     Example: quorate election annul lunch --reason "the wrong list of choices"
     """
     repeated_id = action_id(request_id_hex)

@@ -10,6 +10,7 @@ from quorate_client import Client
 from quorate_office import register
 from quorate_office.register import Record, Selection
 from quorate_proto.v1.election_pb2 import Decision
+from quorate_web.desk.long_history import reads_all
 from quorate_web.desk.paging import TablePage, fetch_page
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.page import Page
@@ -34,13 +35,15 @@ class RegisterPage(Page):
 
 @dataclass(frozen=True, kw_only=True)
 class PrintedRegisterPage(Page):
-    """All decisions that match, the oldest first."""
+    """The decisions that match, the oldest first. Of very many, at first only the latest."""
 
     template = "desk/elections/register_print.html"
 
     records: Sequence[Record]
     labels: Mapping[str, str]
     selection: Selection
+    total: int
+    """The number of decisions that match."""
     written_in: str
     """The register's language. The page around it is in the officer's."""
     times: Mapping[object, str]
@@ -80,13 +83,17 @@ async def show(ctx: DeskContext) -> Response:
 
 @desk_page
 async def printout(ctx: DeskContext) -> Response:
-    """Show all decisions of a year or a search on one page, to print."""
+    """Show the decisions of a year or a search on one page, to print."""
     language = ctx.document_language
     localizer = ctx.site.renderer.localizers[language]
 
     def read(client: Client) -> PrintedRegisterPage:
         selection = _selection(ctx, client)
-        decisions = register.list_all(client, selection)
+        latest = register.list_page(client, selection, skip=0, size=DECISIONS_SHOWN)
+        if reads_all(ctx, latest.count):
+            decisions = register.list_all(client, selection)
+        else:
+            decisions = list(reversed(latest.decisions))
         zone = ZoneInfo(ctx.zone)
         records = [register.read_record(client, decision, language, zone) for decision in decisions]
         times = [record.opened for record in records]
@@ -95,6 +102,7 @@ async def printout(ctx: DeskContext) -> Response:
             records=records,
             labels=register.labels(language),
             selection=selection,
+            total=latest.count,
             written_in=language,
             times={time: localizer.format_short(time) for time in times},
             organisation=ctx.desk.organisation.name,

@@ -8,10 +8,12 @@ from pathlib import Path
 from starlette.responses import Response
 
 from quorate_client import Client, NotFound
+from quorate_office import register
 from quorate_office.erasure import Eraser, Erasure, ErasureIncomplete, ErasureRefused
 from quorate_office.roll.credentials import Letter
 from quorate_office.roll.members import RollRefused
 from quorate_web.desk.fields import FieldError
+from quorate_web.desk.long_history import reads_all
 from quorate_web.desk.paging import TablePage, paginate
 from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
@@ -43,6 +45,8 @@ class ErasurePage(Page):
 
     erasure: Erasure
     is_done: bool
+    is_searched: bool
+    """Whether `erasure.remains` has the texts and files that mention the person."""
     short_path: Callable[[Path | str], str]
     """Returns a file's path relative to the desk's folder, if the file is in it."""
 
@@ -86,7 +90,7 @@ async def erase(ctx: DeskContext) -> Response:
             again=ctx.filled,
         )
     desk.state.forget_people()
-    return _render_erasure(ctx, erasure, is_done=True)
+    return _render_erasure(ctx, erasure, is_done=True, is_searched=True)
 
 
 def _eraser(desk: DeskSite, client: Client) -> Eraser:
@@ -100,16 +104,25 @@ async def _show_former(ctx: DeskContext, *errors: FieldError, typed_name: str = 
 
 
 async def _show_plan(ctx: DeskContext, login: str) -> Response:
+    decisions = await ctx.desk.run(lambda client: register.count(client, register.Selection()))
+    is_searched = reads_all(ctx, decisions)
     try:
-        plan = await ctx.desk.run(lambda client: _eraser(ctx.desk, client).plan(login))
+        plan = await ctx.desk.run(
+            lambda client: _eraser(ctx.desk, client).plan(login, skip_mentions=not is_searched)
+        )
     except NotFound:
         return await _show_former(ctx, _UNKNOWN_NAME, typed_name=login)
-    return _render_erasure(ctx, plan, is_done=False)
+    return _render_erasure(ctx, plan, is_done=False, is_searched=is_searched)
 
 
-def _render_erasure(ctx: DeskContext, erasure: Erasure, *, is_done: bool) -> Response:
+def _render_erasure(
+    ctx: DeskContext, erasure: Erasure, *, is_done: bool, is_searched: bool
+) -> Response:
     short_path = partial(_relative_path, ctx.desk.folder.resolve())
-    return ctx.render_page(ErasurePage(erasure=erasure, is_done=is_done, short_path=short_path))
+    page = ErasurePage(
+        erasure=erasure, is_done=is_done, is_searched=is_searched, short_path=short_path
+    )
+    return ctx.render_page(page)
 
 
 def _relative_path(folder: Path, path: Path | str) -> str:
