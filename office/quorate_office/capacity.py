@@ -27,6 +27,7 @@ from quorate_record.offline_votes import MAX_MARKS
 from quorate_record.trustees.relay import MAX_OPENING_BYTES
 
 _PAGE_SIZE = 1000
+_MAX_NAMES_SHOWN = 10
 
 
 def capacity_warnings(
@@ -82,6 +83,14 @@ def _named_voter_warnings(definition: Definition, voters: Sequence[Member]) -> l
         rare_weights = ordinary_weights_warning(weights, definition.weight_unit)
         if rare_weights:
             warnings.append(rare_weights)
+    without_email = [member.display_name for member in voters if not member.email]
+    if without_email:
+        names = ", ".join(without_email[:_MAX_NAMES_SHOWN])
+        text = (
+            f"there is no e-mail address for {names}; enter it in the member list, or invite by "
+            "letter"
+        )
+        warnings.append(Message(text, code="named-voter-no-address", names=names))
     return warnings
 
 

@@ -101,6 +101,26 @@ def test_draft_takes_only_clear_names_and_loses_members_who_leave(office):
     assert "Archer" not in str(client.read_audit_log().actions)
 
 
+def test_draft_warns_of_a_missing_address_and_an_unreachable_quorum(office):
+    office.run("roll", "add", "Eve Ebb", "--group=north", "--codes=letters.csv")
+    drafted = office.draft(["Ben Bold", "Eve Ebb"], "quorum = { at_least = 3 }")
+    quorum_warning, address_warning = drafted["warnings"]
+    assert "quorum" in quorum_warning
+    assert "no e-mail address for Eve Ebb" in address_warning
+
+    page = words_of(office.installation.browser.get("/draft?name=chair").text)
+    assert "There is no e-mail address for" in page
+    assert "The quorum cannot be reached" in page
+
+
+def test_announced_decision_names_the_commands_for_its_mail(office):
+    office.draft(["Ben Bold"], "roll_call = true")
+    messages = []
+    office.run("election", "announce", "chair", "--yes", messages=messages)
+    for command in ("invite", "remind", "results"):
+        assert f"quorate mail {command} chair" in messages[0]
+
+
 @pytest.mark.extended
 def test_run_off_keeps_the_voters_and_a_latecomer_from_any_group(office):
     office.draft(["ann2@members.test", "Ben Bold"], "roll_call = true\nclose_when_all_voted = true")

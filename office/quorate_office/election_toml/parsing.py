@@ -45,7 +45,7 @@ from quorate_office.election_toml.named_answers import (
 )
 from quorate_office.election_toml.sealed_terms import read_sealed_terms
 from quorate_office.election_toml.syntax import describe_syntax_error
-from quorate_office.election_toml.voters import implied_fields, read_voters
+from quorate_office.election_toml.voters import implied_fields, read_voters, require_ordinary_ballot
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, find_confusable_pair, legibility_error
 
 T = TypeVar("T")
@@ -130,8 +130,9 @@ def _parse_election(table: Table, folder: Path | None) -> WrittenElection:
     check_keys(table, (), ELECTION_FIELDS)
     check_rule_keys(table, ())
     name = _read_name(table)
+    require_ordinary_ballot(table)
     sealed = read_sealed_terms(table)
-    fields = implied_fields(table, is_sealed=sealed is not None)
+    fields = implied_fields(table)
     voters = read_voters(table)
     outside_definition = ("name", "voters", *SEALED_FIELDS)
     fields |= {key: value for key, value in table.items() if key not in outside_definition}

@@ -32,13 +32,33 @@ _ORDINARY_ONLY = {
 }
 
 
-def implied_fields(table: Table, *, is_sealed: bool) -> Table:
-    """Return the definition's fields that follow from the settings. Raises ElectionFileError."""
-    settings = [key for key in _ORDINARY_ONLY if table.get(key, False) is not False]
+def _settings_in(table: Table) -> list[str]:
+    return [key for key in _ORDINARY_ONLY if table.get(key, False) is not False]
+
+
+def require_ordinary_ballot(table: Table) -> None:
+    """Raise ElectionFileError if a table has one of the settings, and is not stated to be ordinary.
+
+    It comes before the checks of a secret ballot, whose advice would lead to this refusal.
+    """
+    settings = _settings_in(table)
+    if not settings or table.get("sealed") is False:
+        return
+    if table.get("sealed") is True or "trustees" in table or "key_holder" in table:
+        raise ElectionFileError((settings[0],), _ORDINARY_ONLY[settings[0]])
+    if "sealed" not in table:
+        reason = (
+            f"is missing. Write sealed = false, since {settings[0]} is not for secret ballots. "
+            "A node's operator can then read the ballots"
+        )
+        raise ElectionFileError(("sealed",), reason)
+
+
+def implied_fields(table: Table) -> Table:
+    """Return the definition's fields that follow from the settings."""
+    settings = _settings_in(table)
     if not settings:
         return {}
-    if is_sealed:
-        raise ElectionFileError((settings[0],), _ORDINARY_ONLY[settings[0]])
     fields: Table = {"codes": ELECTION_CODES}
     if "voters" in settings:
         fields["named_voters"] = True
@@ -54,7 +74,7 @@ def with_implied_settings(definition: Definition) -> Definition:
         "roll_call": definition.roll_call,
         "close_when_all_voted": definition.close_when_all_voted,
     }
-    return replace(definition, **cast("dict[str, Any]", implied_fields(settings, is_sealed=False)))
+    return replace(definition, **cast("dict[str, Any]", implied_fields(settings)))
 
 
 def read_voters(table: Table) -> tuple[str | LoginId, ...]:

@@ -83,6 +83,8 @@ def test_quorum_of_named_voters_is_judged_only_when_they_are_known():
         (ORDINARY | {"voters": ["A"] * (MAX_NAMED_VOTERS + 1)}, ("voters",), "1000 are allowed"),
         (ORDINARY | VOTERS | GROUPS, ("voters",), "cannot be used with groups"),
         (SECRET | VOTERS, ("voters",), "a group of their own"),
+        (ORDINARY | VOTERS | {"sealed": True}, ("voters",), "a group of their own"),
+        (BOAT | VOTERS, ("sealed",), "is missing. Write sealed = false"),
         (SECRET | GROUPS | {"roll_call": True}, ("roll_call",), "cannot be a roll call"),
         (
             SECRET | GROUPS | {"close_when_all_voted": True},

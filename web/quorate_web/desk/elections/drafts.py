@@ -157,7 +157,7 @@ async def _show_draft(ctx: DeskContext, name: str, *, unsure: bool = False) -> R
     named = await read_draft_voters(ctx, draft.name) if definition.named_voters else []
     voters = len(named) + sum(group_sizes.get(group, 0) for group in definition.groups)
     warnings = await ctx.desk.run(
-        lambda client: capacity_warnings(client, ctx.desk.folder, definition)
+        lambda client: capacity_warnings(client, ctx.desk.folder, definition, voters=named)
     )
     page_url = f"/draft?{urlencode({'name': draft.name})}"
     page = DraftPage(
