@@ -12,10 +12,12 @@ from pathlib import Path
 from urllib.parse import quote
 
 from lifecycle.committees import check_committee
+from lifecycle.model import ANNULMENT_REASON
 from lifecycle.officers.command_line import QUESTION
 from lifecycle.register import check_register
 from lifecycle.results import (
     check_every_form,
+    check_first_round,
     check_roll_calls,
     check_same_minutes,
     check_text,
@@ -28,6 +30,7 @@ from quorate_operations.backups.keys import load_identity
 from quorate_proto.signing.encoding import to_base64
 from quorate_record.formats.definition import format_fingerprint
 from support import second_reader
+from support.pages.scriptless_officer import DeskPage
 
 _PUBLIC_PATHS = ("/", "/result", "/result.json", "/certificate", "/small-print")
 
@@ -51,6 +54,9 @@ class Invariants:
         else:
             self._check_lasting_codes()
         self._check_listed_proxies()
+        self._check_conventions()
+        for election in world.club.removed.values():
+            self._check_links_give_reason(election)
         for election in world.club.elections:
             if election.has_result:
                 self.check_result(election)
@@ -201,10 +207,42 @@ class Invariants:
                 f"the proxies, and those that count, are {listed} and not {expected}"
             )
 
+    def _check_conventions(self):
+        """Check that the desk has the region and the word for shares that were set."""
+        conventions = self._world.club.conventions
+        if not conventions:
+            return
+        page = self._world.installation.browser.get("/settings")
+        [form] = [form for form in DeskPage(page.text).forms if "shares_word" in form.offered]
+        for setting, value in conventions.items():
+            shown = form.fields.get(setting)
+            assert shown == [value], f"the desk has the {setting} {shown}, and not {value}"
+
+    def _check_links_give_reason(self, removed):
+        """Check that members' links say why an election is gone, until its name is used again."""
+        world = self._world
+        club = world.club
+        stages = [election.stage for election in club.elections if election.name == removed.name]
+        if stages == ["annulled"]:
+            return  # its successor gives the same reason
+        erased = len([person for person in club.people if person.is_erased])
+        for member in club.members:
+            issue = removed.codes.get(member) if removed.has_electorate else member.code
+            for voter in world.post.voters.values():
+                has_link = voter.issue == issue and removed.name in voter.links
+                if has_link and self._is_new("removal", voter, removed, bool(stages), erased):
+                    text = words_of(voter.follow_link(removed))
+                    gives_reason = ANNULMENT_REASON in text
+                    assert gives_reason != bool(stages), f"{member} reads of {removed}: {text}"
+
     def check_result(self, election):
         """Check that a result is the model's count, and stays as it was first published."""
         world = self._world
-        if self._is_new(election.id, election.is_deleted, election.is_reviewed, *election.remarks):
+        version = election.id, election.is_deleted, election.is_reviewed, *election.remarks
+        if election.runoff:
+            if self._is_new(*version, election.runoff.is_deleted):
+                check_first_round(world, election)
+        elif self._is_new(*version):
             check_every_form(world, election)
         state = election.is_deleted, election.is_reviewed, election.stage
         served = str(world.installation.client.get_results(election.name))

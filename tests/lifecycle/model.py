@@ -30,6 +30,7 @@ MAX_PROXIES = 2
 LATECOMERS = 2
 """The number of members who may be added to an electorate after the announcement."""
 PAPER_DAYS = 14
+ANNULMENT_REASON = "The date was wrong"
 GUESTS = "guests"
 """The group of those who hold proxies, and are no members."""
 
@@ -117,6 +118,11 @@ class Election:
         is_named: its voters are named, so it has no groups.
         closes_when_all_voted: the last voter's ballot closes it.
         is_reviewed: whether the officer has reviewed its write-ins.
+        informed: the members who have been mailed that it is annulled.
+        leaves_ties: a tie leads to its `runoff`, and not to the lot.
+        elects_people: whether its winners are "elected", and not "chosen".
+        amendment: the adopted amendment that this motion's wording includes.
+        moved_as: the wording before that amendment.
     """
 
     id: str
@@ -157,6 +163,12 @@ class Election:
     style: str = "whole"
     rule: object = None
     is_reviewed: bool = False
+    informed: set = field(default_factory=set)
+    leaves_ties: bool = False
+    runoff: "Election | None" = None
+    elects_people: bool = True
+    amendment: "Election | None" = None
+    moved_as: str = ""
 
     def __repr__(self):
         return self.id
@@ -471,6 +483,8 @@ class Club:
         has_bylaws: whether most of its questions have one of `bylaws.RULES`.
         has_committees: whether most of its elections have the settings of a committee's.
         replaced: the codes for one occasion that must never be sent again.
+        removed: by name, the last election that was annulled before its first ballot.
+        conventions: the region and the word for shares, by setting, once they are set.
     """
 
     people: list = field(default_factory=list)
@@ -483,6 +497,8 @@ class Club:
     has_bylaws: bool = False
     has_committees: bool = False
     replaced: set = field(default_factory=set)
+    removed: dict = field(default_factory=dict)
+    conventions: dict = field(default_factory=dict)
 
     @property
     def members(self):
@@ -531,6 +547,16 @@ class Club:
                     for member, (caster, weight) in election.fixed.items()
                     if caster is not person
                 }
+
+    def annul(self, election):
+        """Annul an election. An ordinary one without ballots is removed, and frees its name."""
+        election.stage = "annulled"
+        is_untouched = not election.ballots and not election.marks
+        is_kept = election.is_sealed or election.is_decision
+        if is_untouched and not is_kept:
+            self.elections.remove(election)
+            self.removed[election.name] = election
+            self.mailed = {mail for mail in self.mailed if mail[0] != election.name}
 
     def replace_code(self, occasion, person):
         self.replaced.add(occasion.codes.pop(person, None))

@@ -198,6 +198,27 @@ def check_every_form(world, election):
         _check_page(election, page, "the projector")
 
 
+def check_first_round(world, election):
+    """Check that a tied round names its run-off's winner, in the word that the officer chose."""
+    installation = world.installation
+    name = election.name
+    pages = {
+        "the command's table": installation.run("election", "result", name, "--format=table"),
+        "the command's certificate": installation.run("election", "certificate", name),
+    }
+    for path in (f"/result?name={name}", f"/certificate?name={name}"):
+        pages[f"the site's {path}"] = world.read_site(path, election).decode()
+        pages[f"the desk's {path}"] = installation.browser.get(path).text
+    runoff = election.runoff
+    [winner] = runoff.outcomes()
+    outcome = f"{winner} is elected" if election.elects_people else f"Chosen: {winner}"
+    sentence = f"Result of the run-off “{runoff.name}”: {outcome}".replace(" ", "")
+    for form, page in pages.items():
+        text = words_of(page)
+        # Names are isolated by tags or marks, which `words_of` turns into spaces.
+        assert sentence in text.replace(" ", ""), f"{form} lacks {outcome!r} in {runoff}: {text}"
+
+
 def _is_on_projector(club, election):
     """The projector shows the latest vote of the meeting in progress."""
     if not election.meeting or election.meeting is not club.meeting:
@@ -267,6 +288,8 @@ def check_minutes(world, meeting, votes):
             section = words_of(_section_on(vote, page))
             check_text(vote, section, "the minutes")
             _check_papers_and_hands(vote, section, "the minutes")
+            if vote.amendment:
+                _check_amended(vote, section)
             replaces_annulled_vote = vote.name.endswith("-hands")
             assert ("Annulled" in section) == replaces_annulled_vote, (
                 f"the minutes say of {vote}: {section}"
@@ -277,11 +300,23 @@ def check_minutes(world, meeting, votes):
     check_roll_calls(world, meeting, votes, has_names=True)
 
 
+def _check_amended(motion, section):
+    """Check that the minutes have a motion as moved, its amendment, and the wording as put."""
+    history = (
+        f"Moved as: {re.escape(motion.moved_as)} "
+        rf"Amendment \w+ was adopted: {re.escape(motion.amendment.id)} "
+        f"Put to the vote as amended: {re.escape(motion.id)}"
+    )
+    assert re.search(history, section), f"the minutes hide how {motion} was amended: {section}"
+
+
 def _section_on(vote, minutes):
     """Return the HTML that the minutes have about one vote."""
     body, _, _ = minutes.partition('<section class="auditors"')
     parts = re.split(r'(?=<li><bdi>|<h3 id="vote-)', body)
-    return "".join(part for part in parts if f"<bdi>{vote.id}</bdi>" in part)
+    title = f"<bdi>{vote.id}</bdi>"
+    # Below its heading, a motion also quotes its amendments.
+    return "".join(part for part in parts if title in part.partition("</h3>")[0])
 
 
 def check_roll_calls(world, meeting, votes, *, has_names):

@@ -12,6 +12,7 @@ from lifecycle import (
     test_board,
     test_bylaws,
     test_disclosures,
+    test_follow_ups,
     test_remarks,
     test_restores,
     test_sign_in,
@@ -98,7 +99,8 @@ def test_the_gate_takes_every_kind_of_step_and_mishap():
     written_steps += test_board.STEPS
     for steps, _ in (test_restores.STORIES | test_bylaws.STORIES).values():
         written_steps += steps
-    for steps in (test_wrong_clock.STORIES | test_remarks.STORIES).values():
+    stories = test_wrong_clock.STORIES | test_remarks.STORIES | test_follow_ups.STORIES
+    for steps in stories.values():
         written_steps += steps
     assert scripted <= {step.name for step in written_steps}
 

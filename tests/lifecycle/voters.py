@@ -109,6 +109,12 @@ class Voter:
         names = re.findall(r'class="button" href="/(?:ballot|booth/)\?name=([^"]+)"', page)
         return set(map(unquote_plus, names))
 
+    def follow_link(self, election):
+        """Return the page that the link to an election leads to, in a new browser."""
+        form = {"code": self._code, "next": election.name}
+        _, page = self._world.installation.site.request("/login", form, {}, {})
+        return page
+
     def meeting_ballots(self, meeting):
         """Return the forms of the ballots that the meeting's page has."""
         self._log_in()

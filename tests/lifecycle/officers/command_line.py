@@ -8,7 +8,7 @@ from functools import partial
 
 from lifecycle.bylaws import SEATS
 from lifecycle.installation import RefusedError, quorate
-from lifecycle.model import GUESTS, LATECOMERS, MAX_PROXIES, MIN_BALLOTS, MOTION
+from lifecycle.model import ANNULMENT_REASON, GUESTS, LATECOMERS, MAX_PROXIES, MIN_BALLOTS, MOTION
 from lifecycle.notation import UNITS
 
 CODES = "--codes=letters.csv"
@@ -90,6 +90,10 @@ def _election_file(election):
         question = _toml(text=QUESTION, method="motion")
     else:
         question = _toml(text=QUESTION, choices=election.choices, **rule_settings(election))
+    if election.leaves_ties:
+        question += _toml(ties="none")
+    if not election.elects_people:
+        question += _toml(elects_people=False)
     return f"{_toml(**terms)}ends = {election.ends.isoformat()}\n[[questions]]\n{question}"
 
 
@@ -247,6 +251,11 @@ class CommandLine:
             quorate(home, "trustee", command, *words, "--words-from=words")
         return home
 
+    def hold_runoff(self, first, runoff):
+        names = f"--name={runoff.name}", f"--title={runoff.name}"
+        end = f"--end={runoff.ends.isoformat()}"
+        self._run("election", "runoff", first.name, *names, end, "--yes")
+
     def close(self, election):
         self._run("election", "close", election.name, "--yes")
 
@@ -288,7 +297,7 @@ class CommandLine:
         self._run("clock", "set-back", "--yes")
 
     def annul(self, election):
-        self._run("election", "annul", election.name, "--reason=a mistake", "--yes")
+        self._run("election", "annul", election.name, f"--reason={ANNULMENT_REASON}", "--yes")
 
     def delete(self, election):
         self._run("election", "delete", election.name, "--yes")
@@ -427,6 +436,16 @@ class CommandLine:
         # With this, a command that is typed again adds no second vote.
         options.append(f"--request-id={secrets.token_hex(16)}")
         self._run("meeting", "add", vote.meeting.name, vote.id, *options)
+
+    def add_amendment(self, amendment, motion):
+        options = f"--amends={motion.name}", f"--request-id={secrets.token_hex(16)}"
+        self._run("meeting", "add", motion.meeting.name, amendment.id, *options)
+
+    def order_roll_calls(self, meeting, *, is_on):
+        self._run("meeting", "roll-call", meeting.name, *_flag("--off", not is_on))
+
+    def write_amended_wording(self, motion):
+        self.reword_vote(motion, same_meaning=False)
 
     def reword_vote(self, vote, *, same_meaning):
         answer = "--same-meaning" if same_meaning else "--new-meaning"

@@ -9,7 +9,7 @@ from functools import partial
 
 from lifecycle.bylaws import SEATS
 from lifecycle.installation import RefusedError, wait_until
-from lifecycle.model import LATECOMERS, MAX_PROXIES, MOTION
+from lifecycle.model import ANNULMENT_REASON, LATECOMERS, MAX_PROXIES, MOTION
 from lifecycle.officers.command_line import QUESTION, TELLERS, CommandLine, rule_settings, totals_of
 from lifecycle.results import words_of
 from support.pages.scriptless_officer import DeskPage
@@ -239,7 +239,7 @@ class Desk(CommandLine):
 
     def announce(self, election):
         is_committee = election.is_named or election.is_roll_call or election.closes_when_all_voted
-        if election.kind == "trustees" or is_committee:
+        if election.kind == "trustees" or is_committee or election.leaves_ties:
             super().announce(election)
             return
         template = "motion" if election.choices == MOTION else "person"
@@ -297,6 +297,10 @@ class Desk(CommandLine):
         self._open("/election", name=election.name)
         self._send(f"/election/{action}", given)
 
+    def hold_runoff(self, first, runoff):
+        names = {"runoff_name": runoff.name, "runoff_title": runoff.name}
+        self._manage(first, "runoff", runoff_ends=f"{runoff.ends:%Y-%m-%dT%H:%M}", **names)
+
     def close(self, election):
         self._manage(election, "close")
 
@@ -338,7 +342,7 @@ class Desk(CommandLine):
         self._manage(election, "confirm")
 
     def annul(self, election):
-        self._manage(election, "annul", reason="a mistake")
+        self._manage(election, "annul", reason=ANNULMENT_REASON)
 
     def delete(self, election):
         self._manage(election, "delete")
@@ -524,6 +528,11 @@ class Desk(CommandLine):
         self._open("/meeting/vote", name=vote.meeting.name, vote=vote.name)
         given = {"q0.text": vote.id, "meaning": "same" if same_meaning else "new"}
         self._send("/meeting/vote", given, button={"do": "save"})
+
+    def write_amended_wording(self, motion):
+        self._open("/meeting/vote", name=motion.meeting.name, vote=motion.name)
+        given = {"q0.text": motion.id}
+        self._send("/meeting/vote", given, if_asked={"meaning": "new"}, button={"do": "save"})
 
     def open_vote(self, vote):
         self._open("/meeting", name=vote.meeting.name)

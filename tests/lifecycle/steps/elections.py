@@ -127,6 +127,41 @@ def announce(world, choose):
         begin_voting(world, choose, election)
 
 
+def announce_plain(world, choose, **terms):
+    """Announce and invite to an ordinary election of candidates, in which nobody votes yet."""
+    club = world.club
+    name = f"vote{choose.key:0>5}"
+    election = Election(
+        id=name,
+        name=name,
+        kind="plain",
+        choices=CANDIDATES,
+        groups=choose_groups(world, choose),
+        weighted=False,
+        counts_every_ballot=False,
+        ends=evening_of(world.now + timedelta(days=7)),
+        has_electorate=club.has_electorates,
+        **terms,
+    )
+    if election.has_electorate:
+        election.fixed = personal_ballots(club.members, election.groups)
+    world.log(describe(election))
+    world.officer.announce(election)
+    club.elections.append(election)
+    invite(world, choose, election)
+    return election
+
+
+def cast_for(world, election, person, choice):
+    """Let a person cast all their ballots for this choice."""
+    voter = world.post.voter_in(person, election)
+    uncast = election.uncast(person)
+    counted = sum(cast() for cast in voter.fill_in(election, choice))
+    assert counted == len(uncast), f"{person} casts {counted} ballots in {election}"
+    for member, weight in uncast.items():
+        election.ballots[member] = choice, weight
+
+
 def _draw_committee_settings(club, choose, election):
     """Give an ordinary election named voters, a roll call and an early close, each by chance."""
     election.is_roll_call = choose.chance("roll call", 0.7)
@@ -341,11 +376,7 @@ def annul(world, choose):
     election = choose.pick("which", _elections_at(world, "open", "awaiting", "closed", "final"))
     world.log(f"{election}")
     if world.attempt(world.officer.annul, election, allowed=election.stage != "final"):
-        election.stage = "annulled"
-        is_untouched = not election.ballots and not election.marks
-        is_kept = election.is_sealed or election.is_decision
-        if is_untouched and not is_kept:
-            world.club.elections.remove(election)
+        world.club.annul(election)
 
 
 def delete(world, choose):

@@ -4,9 +4,17 @@ from dataclasses import replace
 from datetime import timedelta
 
 from lifecycle.choices import NothingToDoError
-from lifecycle.model import GUESTS, Meeting, Person
+from lifecycle.model import GUESTS, MOTION, Election, Meeting, Person
+from lifecycle.officers.command_line import CommandLine
 from lifecycle.results import check_minutes
-from lifecycle.steps.elections import bring_to_result, choose_groups, describe, draft, turn_out
+from lifecycle.steps.elections import (
+    bring_to_result,
+    cast_for,
+    choose_groups,
+    describe,
+    draft,
+    turn_out,
+)
 from lifecycle.steps.mail import invite
 from lifecycle.steps.write_ins import review
 
@@ -173,6 +181,56 @@ def _draft_vote(world, choose, meeting):
     if not has_weights:
         vote.counts_every_ballot = False
     return vote
+
+
+def amend_motion(world, choose):
+    """Order roll calls for the whole meeting, adopt an amendment, and put the amended motion."""
+    meeting, _ = _current_meeting(world)
+    _finish_vote(world, choose)
+    command_line = CommandLine(world)
+    command_line.order_roll_calls(meeting, is_on=True)
+    motion = _draft_motion(world, meeting, f"Spend {choose.key}00 on boats")
+    amendment = _draft_motion(world, meeting, f"Cut it to {choose.key}0")
+    command_line.add_vote(motion, None)
+    look_up_name(world, motion)
+    command_line.add_amendment(amendment, motion)
+    look_up_name(world, amendment)
+    # Neither command has asked for a roll call.
+    motion.is_roll_call = True
+    amendment.is_roll_call = True
+
+    world.log(f"everybody is for the amendment {amendment}")
+    world.officer.open_vote(amendment)
+    world.club.elections.append(amendment)
+    for person in meeting.present:
+        cast_for(world, amendment, person, "Yes")
+    bring_to_result(world, choose, amendment)
+
+    motion.amendment = amendment
+    motion.moved_as = motion.id
+    motion.id = f"Spend {choose.key}0 on boats"
+    world.officer.write_amended_wording(motion)
+    world.officer.open_vote(motion)
+    _hold(world, choose, motion)
+    command_line.order_roll_calls(meeting, is_on=False)  # the model's other votes choose singly
+
+
+def _draft_motion(world, meeting, wording):
+    return Election(
+        id=wording,
+        name="",
+        kind="plain",
+        choices=MOTION,
+        groups=meeting.groups,
+        weighted=meeting.weighted,
+        counts_every_ballot=False,
+        ends=world.now + timedelta(days=1),
+        meeting=meeting,
+        fixed=meeting.entitled(excluded=None),
+        has_electorate=world.club.has_electorates,
+        paper_days=1 if meeting.takes_paper else 0,
+        style=world.notation.style,
+    )
 
 
 def look_up_name(world, vote):
