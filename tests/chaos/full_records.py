@@ -79,6 +79,7 @@ class FullRun(Run):
     proxy_votes: int = 0  # the meeting's votes that were judged, and had a ballot by proxy
     erased: int = 0  # voters whose election was deleted, and whose name was erased
     rekey_races: int = 0  # codes that an officer tried to replace while their holders voted
+    decisions: int = 0  # of a board, each closed by its last ballot
     store_calls: tuple[StoreCall, ...] = ()
     stores: Mapping[str, StoreFinal] = field(default_factory=dict[str, StoreFinal])  # by node
     statements: Mapping[str, bytes] = field(default_factory=dict[str, bytes])
@@ -94,6 +95,7 @@ class FullRun(Run):
             "proxy_votes": self.proxy_votes,
             "erased": self.erased,
             "rekey_races": self.rekey_races,
+            "decisions": self.decisions,
             "paper_races": sum(len(election.races) for election in self.paper),
             "store_commits": max((len(store.records) for store in self.stores.values()), default=0),
             "sealed": {

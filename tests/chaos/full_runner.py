@@ -95,6 +95,7 @@ class FullRunner(Runner[Stage]):
             proxy_votes=self.workload.meeting.judged,
             erased=len(self.workload.leavers.erased),
             rekey_races=self.workload.rekeying.races,
+            decisions=self.workload.board.decisions,
             store_calls=tuple(self.workload.store_calls),
             **self._last_answers,
         )

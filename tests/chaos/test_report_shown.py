@@ -163,6 +163,7 @@ def test_what_the_document_says() -> None:
         "proxy_votes": 0,
         "erased": 0,
         "rekey_races": 0,
+        "decisions": 0,
         "paper_races": 0,
         "store_commits": 0,
         "sealed": {"held": 0, "final": 0, "ballots": 0},

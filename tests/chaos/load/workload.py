@@ -8,6 +8,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from chaos.full_records import Backup, Copy, PaperElection, SealedElection
+from chaos.load.boards import Board
 from chaos.load.clients import LoadClient, one_node_client
 from chaos.load.desks import RealStore, store_final
 from chaos.load.importing import Importer
@@ -61,6 +62,7 @@ class FullWorkload(Workload):
         self.meeting = Meeting(self.recorder, rng)
         self.leavers = Leavers(self.recorder, rng)
         self.rekeying = Rekeying(self.recorder, rng)
+        self.board = Board(self.recorder, rng)
         self.store_calls: Sequence[StoreCall] = ()
         self._has_officers = officers
         self._has_sealed = sealed
@@ -93,6 +95,7 @@ class FullWorkload(Workload):
             tasks.create_task(holding.keep_holding(officer, stopping))
             tasks.create_task(self.leavers.keep_leaving(officer, stopping))
             tasks.create_task(self.rekeying.keep_racing(officer, stopping))
+            tasks.create_task(self.board.keep_deciding(officer, stopping))
             tasks.create_task(self._paper.keep_racing(officer, stopping))
         if self._has_sealed:
             tasks.create_task(self._sealed.keep_holding(stopping))
