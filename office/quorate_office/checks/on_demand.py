@@ -91,7 +91,7 @@ def count_mailings(folder: Path) -> int:
     """
     with suppress(LocalError), Store(folder, create=False, catch_up=False) as store:
         [(count,)] = store.query("SELECT count(*) FROM mail_batches")
-        return count
+        return int(count)
     return 0
 
 

@@ -18,6 +18,7 @@ SOURCE = '{{ _("Yes") }} "/looks/colours.css" "/looks/login.js"'
 def compiled(tmp_path, monkeypatch):
     """What was compiled, with an empty cache and a catalogue of one text."""
     names, compile_, read = [], jinja2.Environment.compile, i18n.read_catalogue
+    i18n.translations("de")  # dates use the process's cache, which must keep the real catalogue
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
     monkeypatch.setattr(i18n, "VOTERS_FOLDER", tmp_path)
     monkeypatch.setattr(i18n, "read_catalogue", lambda of: names.append(of) or read(of))
