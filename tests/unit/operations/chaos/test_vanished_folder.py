@@ -30,7 +30,8 @@ class ScriptCluster(ProcessCluster):
         await self.start("n1")
 
     def _command(self, name):
-        return ["sh", "-c", AWAIT_THE_MOVE + self._reaction, str(self.disks[name].data)]
+        # Not dash: it waits in vfork, and so never pauses, if SIGSTOP hits its child before exec.
+        return ["bash", "-c", AWAIT_THE_MOVE + self._reaction, str(self.disks[name].data)]
 
     async def wait_ready(self):
         pass
