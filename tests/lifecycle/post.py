@@ -28,6 +28,11 @@ _NO_INVITATION = re.compile("Reminder|More time|Changes? to the|check your vote"
 """The subjects of mails that have a link, and may follow an invitation."""
 
 
+def is_site_alert(address, text):
+    """Recognise a true alert that a slow story gets: nothing serves the address of the links."""
+    return address == "vote@club.test" and text.startswith("The voting site does not answer")
+
+
 def _parameters_of(link):
     """Return the parameters in a link's query and in its fragment."""
     parts = urlsplit(link)
@@ -190,11 +195,7 @@ class Post:
             choices = "|".join(MOTION + CANDIDATES)
             assert not re.search(rf"\b({choices})\b", text), "a mail has a choice"
             return True
-        # This alert to the officers is true: nothing serves the address of the links.
-        is_site_alert = address == "vote@club.test" and text.startswith(
-            "The voting site does not answer"
-        )
-        return is_site_alert or subject.startswith(_PAPER_ALERTS)
+        return is_site_alert(address, text) or subject.startswith(_PAPER_ALERTS)
 
     def _reader_of(self, address, mail):
         """Return the one person at an address whom a mail greets."""

@@ -5,6 +5,7 @@ from email import message_from_bytes, policy
 
 from lifecycle.installation import wait_until
 from lifecycle.officers.desk import Desk
+from lifecycle.post import is_site_alert
 from quorate_office.store.database import Store
 from support.pages.parsing import Reader
 from support.pages.scriptless_voter import CAST
@@ -41,12 +42,13 @@ class Secretary(Desk):
     def await_mail(self, count):
         """Wait for exactly so many different mails, and return each with its address."""
         received = self.world.post.server.mails
-        wait_until(lambda: len(_parse(received)) >= count, f"{count} mails have come")
+        wait_until(lambda: len(_distinct(_parse(received))) >= count, f"{count} mails have come")
         wait_until(self._is_idle, "the desk has sent its mail")
-        mails = _parse(received)
+        copies = _parse(received)
+        mails = _distinct(copies)
         assert len(mails) == count, [mail["Subject"] for _, mail in mails]
         # A killed sender cannot know if its last mail has left, and repeats it under the same id.
-        assert len(received) == count or self.world.mishap == "killed", "a mail came twice"
+        assert len(copies) == count or self.world.mishap == "killed", "a mail came twice"
         received.clear()
         return mails
 
@@ -69,9 +71,16 @@ class Secretary(Desk):
 
 
 def _parse(received):
-    """Return each address with its mail. A mail that came twice is there once."""
-    mails = {}
+    """Return each address with its mail, without alerts about the site."""
+    mails = []
     for address, content in list(received):
         mail = message_from_bytes(content, policy=policy.default)
-        mails[mail["Message-ID"]] = (address, mail)
-    return list(mails.values())
+        if not is_site_alert(address, text_of(mail)):
+            mails.append((address, mail))
+    return mails
+
+
+def _distinct(mails):
+    """Leave out the second copy of a mail."""
+    mails_by_id = {mail["Message-ID"]: (address, mail) for address, mail in mails}
+    return list(mails_by_id.values())
