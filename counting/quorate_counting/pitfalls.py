@@ -14,6 +14,7 @@ from quorate_counting.answer_words import sure_meaning
 from quorate_counting.decision import check_quorum
 from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
+from quorate_counting.rounds import says_runoff
 from quorate_counting.rules import Headcount
 from quorate_counting.vocabulary import Words, entries, languages, position_in
 
@@ -51,7 +52,8 @@ def find_pitfalls(definition: Definition, weights: Mapping[int, int]) -> Iterato
             yield from _check_disguised_vacancy(number, question)
             # The title of an election with one question may state its seats: "Elect 3 auditors".
             title = definition.title if len(questions) == 1 else ""
-            yield from _check_seats_in_text(number, question, f"{question.text}. {title}")
+            if not says_runoff(definition.title):  # that keeps the first round's text
+                yield from _check_seats_in_text(number, question, f"{question.text}. {title}")
             yield from _check_votes_usable(number, question)
         votes = entitled.weight if definition.is_weighted(question) else entitled.voters
         if knows_voters:

@@ -5,8 +5,11 @@ Rule 1. A run-off is for the same groups, and has exactly the questions that the
 Rule 2. It is announced after the round before has ended, and within `MAX_GAP_US`.
 Rule 3. If every candidate goes on, the ballot is also that of a poll that is simply held again.
         Such a run-off must have the suggested name, or a longer title that contains the first one.
-Rule 4. With that name or title, officers may have edited the ballot. Each question must still
-        contain the text of an open one, and have one of the candidates who go on in it.
+Rule 4. With that name, or such a title that calls it a run-off, officers may have edited the
+        ballot. Each question must still contain the text of an open one, and have one of the
+        candidates who go on in it.
+Rule 5. A text such as "Elect three" is wrong for fewer seats. If some are filled, the question may
+        therefore have any text, with exactly the open seats and the candidates who go on.
 """
 
 import json
@@ -17,10 +20,12 @@ from typing import NamedTuple
 from quorate_counting.decision import runoff_candidates, runoff_question
 from quorate_counting.questions import Question
 from quorate_counting.result import Result
+from quorate_counting.vocabulary import Words
 
 MAX_GAP_US = 180 * 86_400 * 10**6
 """Less than a year, so that next year's election is never taken for a run-off."""
 _SUGGESTED_ENDINGS = ("-runoff", " run-off")
+_RUNOFF = Words(r"\b<questions.runoff>\b")
 
 
 class RoundFacts(NamedTuple):
@@ -62,17 +67,40 @@ def is_runoff(candidate: RoundFacts, before: RoundFacts, expected: Sequence[Ques
         return is_named or candidate.ballot != before.ballot  # rule 3
     if not is_named or sorted(candidate.groups) != sorted(before.groups):
         return False
-    edited = [_is_edited_from(question, expected) for question in candidate.questions]
-    return bool(edited) and all(edited)  # rule 4
+    if not _has_suggested_name(candidate.name, before.name) and not says_runoff(candidate.title):
+        return False  # such as "Board 2031" after "Board"
+    edited = [
+        _is_edited_from(question, expected) or _is_for_the_rest(question, before, expected)
+        for question in candidate.questions
+    ]
+    return bool(edited) and all(edited)  # rules 4 and 5
+
+
+def says_runoff(title: str) -> bool:
+    """Return whether a title calls its election a run-off, in any language."""
+    return _RUNOFF.search(title) is not None
 
 
 def is_named_after(later: tuple[str, str], earlier: tuple[str, str]) -> bool:
     """Return whether a name and a title are like those suggested for the other's run-off."""
     name, title = later
     earlier_name, earlier_title = earlier
-    suggested_names = tuple(earlier_name + ending for ending in _SUGGESTED_ENDINGS)
     has_longer_title = earlier_title in title and earlier_title != title
-    return name.startswith(suggested_names) or has_longer_title
+    return _has_suggested_name(name, earlier_name) or has_longer_title
+
+
+def _has_suggested_name(name: str, earlier_name: str) -> bool:
+    return name.startswith(tuple(earlier_name + ending for ending in _SUGGESTED_ENDINGS))
+
+
+def _is_for_the_rest(question: Question, before: RoundFacts, expected: Iterable[Question]) -> bool:
+    seats_before = {asked.text: asked.seats for asked in before.questions}
+    for original in expected:
+        has_fewer_seats = original.seats < seats_before.get(original.text, 0)
+        has_same_choices = sorted(question.choices) == sorted(original.choices)
+        if has_fewer_seats and has_same_choices and question.seats == original.seats:
+            return True
+    return False
 
 
 def _is_edited_from(question: Question, expected: Iterable[Question]) -> bool:

@@ -10,6 +10,7 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 
+from quorate_counting.decision import runoff_candidates
 from quorate_counting.people import elects_people, listed_question
 from quorate_counting.questions import (
     MOTION_CHOICES,
@@ -324,8 +325,8 @@ class CountWording:
         seats = self.question.seats
         gettext = self.gettext
         empty = seats - len(result.elected)
-        if result.runoff and self._has_had_runoff:
-            return gettext("; {} went to a run-off").format(self.join(result.runoff))
+        if self._has_had_runoff and (finalists := runoff_candidates(self.question, result)):
+            return gettext("; {} went to a run-off").format(self.join(finalists))
         if result.runoff:
             return gettext("; {} go to a run-off").format(self.join(result.runoff))
         if result.decision == "vacant" and not result.elected:
@@ -516,6 +517,8 @@ class CountWording:
         sentence = sentence.format(
             names=self.join(tie.among), round=self._round_in_sentence.format(tie.round)
         )
+        if self._has_had_runoff and runoff_candidates(self.question, self.result):
+            return sentence  # the run-off may have elected one of them
         effect = gettext("None of them is elected.")
         if tie.step != "elect":
             effect = gettext("The count stops there.")
