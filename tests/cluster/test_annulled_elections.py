@@ -61,6 +61,35 @@ def test_election_announced_again_without_a_cancellation_sends_the_new_codes(clu
     club.vote("twice", "Ada", "Ann")
 
 
+def test_cancellation_has_no_warning_about_the_end_of_voting_or_about_links(club):
+    club.announce("plain")
+    club.invite("plain")
+    annul(club, "plain")
+    assert "warning" not in club.run("mail cancellation plain --yes")
+
+
+def test_small_print_of_a_removed_election_gives_the_reason(club):
+    club.announce("print", settings="")
+    club.invite("print")
+    annul(club, "print")
+    assert REASON in club.outsider().get("/small-print?name=print").text
+
+
+def test_amendments_take_the_number_of_their_motion_and_are_marked_in_the_mail(club):
+    club.plan("agm")
+    club.invite("agm")
+    club.run("meeting begin agm")
+    club.run("meeting check-in agm Ada Bo")
+    for wording in ("Cut it", "Add the roof"):
+        club.run(f"meeting add agm '{wording}' --amends 1")
+    club.run("meeting hands agm 1a --for 2 --against 0 --yes")
+    club.run("meeting add agm 'Wait a year' --amends 1")
+    club.run("meeting end agm --yes")
+    results = club.mail("results", "agm")["Ada"]
+    for number, wording in (("1a", "Cut it"), ("1b", "Add the roof"), ("1c", "Wait a year")):
+        assert f"{number}. Amendment to item 1: {wording}" in results
+
+
 def test_cancellation_is_refused_if_nobody_was_invited(club):
     club.announce("quiet")
     assert "not been told" not in annul(club, "quiet")

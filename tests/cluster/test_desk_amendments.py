@@ -108,3 +108,16 @@ def test_show_of_hands_waits_until_the_chair_lets_the_motion_stay(desk, client, 
     desk.press("Enter the result")
     minutes = desk.open("/meeting/minutes?name=agm")
     assert "After amendment 1a, the chair let the motion's wording stay as it was." in minutes
+
+
+def test_minutes_say_that_a_mistyped_wording_was_replaced(desk, client, codes):
+    begin(desk, client, codes)
+    desk.follow("Add an amendment")
+    desk.press("Save and open", {"q0.text": "Cut it to 33,000"})
+    vote_and_close(desk, client, codes, YES, YES, NO)
+    desk.follow("Write the amended wording")
+    desk.press("Save", {"q0.text": "Spend 3,300"})
+    desk.follow("Reword")
+    desk.press("Save and open", {"q0.text": "Spend 33,000"})
+    vote_and_close(desk, client, codes, YES, YES, NO)
+    assert "Replaced before the vote: Spend 3,300" in desk.open("/meeting/minutes?name=agm")

@@ -81,7 +81,8 @@ class LetterElection:
         notices: the notices on the ballot. Set only for a correction's mail, like the next two.
         withdrawn: the names of the candidates who have withdrawn.
         revote: whether voters may vote again.
-        has_ended: it is a meeting that has ended or is deleted, so its members no longer change.
+        has_ended: it is annulled, or a meeting that has ended or is deleted, so its members no
+            longer change.
         roll_call: it is an election in which each name stands beside its vote.
     """
 

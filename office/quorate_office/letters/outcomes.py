@@ -20,7 +20,7 @@ from quorate_counting.publishing.turnout import describe_counting
 from quorate_counting.publishing.verdict import announcement, quorum_reasons
 from quorate_counting.questions import Question
 from quorate_counting.result import Result
-from quorate_office.agenda_numbers import vote_numbers
+from quorate_office.agenda_numbers import amended_number, vote_numbers
 from quorate_office.i18n import USUAL_CONVENTIONS, Conventions, format_time, translations
 from quorate_office.letters.agenda import AgendaItem, one_line
 from quorate_office.letters.mailing import Mailing, local_time
@@ -37,13 +37,17 @@ FOOTER_LINES = 2
 
 
 class ItemResult(NamedTuple):
-    """An item of an ended meeting. It has a `publication` only if its result is published."""
+    """An item of an ended meeting. It has a `publication` only if its result is published.
+
+    `amends` is the number of the motion, if the item is an amendment.
+    """
 
     number: str
     vote: MeetingVote
     publication: Publication | None = None
     sealed: SealedElection | None = None
     annulled_because: str = ""
+    amends: str = ""
 
 
 def describe_election(
@@ -81,11 +85,15 @@ def _named_votes(votes: NamedVotes, language: str) -> str:
 def read_results(client: Client, meeting: Meeting) -> list[ItemResult]:
     """Return every item of a meeting's agenda, with what has become of it."""
     numbers = vote_numbers(meeting)
-    return [_read_result(client, numbers[vote.name], vote) for vote in meeting.agenda]
+    items = [
+        ItemResult(numbers[vote.name], vote, amends=amended_number(meeting, vote.name))
+        for vote in meeting.agenda
+    ]
+    return [_with_result(client, item) for item in items]
 
 
-def _read_result(client: Client, number: str, vote: MeetingVote) -> ItemResult:
-    item = ItemResult(number, vote)
+def _with_result(client: Client, item: ItemResult) -> ItemResult:
+    vote = item.vote
     if vote.state == VoteState.ANNULLED:
         return item._replace(annulled_because=client.get_election(vote.name).annulled_because)
     if vote.state != VoteState.PUBLISHED:
@@ -105,6 +113,9 @@ def describe_results(items: Sequence[ItemResult], mailing: Mailing, language: st
     passages: list[Passage] = []
     for item in items:
         wording = AgendaItem(item.vote.draft).wording(is_whole=True, colon=colon)
+        if item.amends:
+            label = gettext("Amendment to item {}").format(item.amends)
+            wording = f"{label}{colon} {wording}"
         heading = f"{item.number}. {wording}"
         if item.publication is None:
             passages.append(Passage(heading, list(_without_result(item, language))))

@@ -105,6 +105,8 @@ class Plan:
         """Whether the limits would keep some voters' codes until voting is over."""
         if self.to_send == 0 or self.audience.publication is not None:
             return False
+        if self.audience.election.has_ended:  # as for a cancellation
+            return False
         ends_at = self.audience.election.ends_us / 1e6  # 0 for a meeting
         return 0 < ends_at < time.time() + self.estimate_s
 

@@ -83,7 +83,7 @@ def reword_vote(  # noqa: PLR0913 - a vote, its place, and what the officer saw
     old_digest = vote.draft.digest
     if seen not in {None, old_digest.hex()} and old_digest != draft.digest:
         raise MeetingRefused(ActionOutcome.DRAFT_CHANGED)
-    rewording = plan_rewording(folder, meeting, vote, draft)
+    rewording = plan_rewording(client, folder, meeting, vote, draft)
     if is_correction:
         require_correction(folder, rewording)
     record_rewording(client, folder, meeting, rewording, is_correction=is_correction)

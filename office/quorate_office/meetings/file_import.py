@@ -229,7 +229,7 @@ def _record_rewordings(
 ) -> None:
     """Store the wordings that the file replaces, once none of them can be refused."""
     rewordings = [
-        plan_rewording(folder, known, vote, drafts[vote.name])
+        plan_rewording(client, folder, known, vote, drafts[vote.name])
         for vote in _changed_votes(known, drafts)
     ]
     corrected = set[str]()

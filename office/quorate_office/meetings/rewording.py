@@ -2,6 +2,7 @@
 
 Only an officer can tell whether a new wording has the same meaning. If it has, it is a correction:
 the instructions stay. Otherwise they no longer count, and their members are asked again.
+A wording that follows an amendment is never a correction: the members instructed without it.
 """
 
 import logging
@@ -15,6 +16,7 @@ from quorate_client.errors import local_error
 from quorate_counting.questions import Question
 from quorate_office.instructions.former_wordings import FormerWording, Places, save_former_wording
 from quorate_office.letters.proxy_form import newer_ballot_rules, wording_digest
+from quorate_office.meetings.amendments import read_amendments
 from quorate_office.meetings.minutes_notes import (
     has_store,
     keep_corrected,
@@ -38,6 +40,7 @@ class Rewording(NamedTuple):
     vote: MeetingVote
     new: VoteDraft
     instructions: int
+    follows_amendment: bool = False
 
     @property
     def changes_words(self) -> bool:
@@ -57,6 +60,8 @@ class Rewording(NamedTuple):
     @property
     def places(self) -> Places | None:
         """The new places of the choices, or None if the change is more than a correction."""
+        if self.follows_amendment:
+            return None
         old_questions = self.vote.draft.questions
         new_questions = self.new.questions
         if not new_questions or len(new_questions) != len(old_questions):
@@ -95,9 +100,13 @@ def count_instructions(folder: Path, meeting: Meeting, vote: MeetingVote) -> int
     return count
 
 
-def plan_rewording(folder: Path, meeting: Meeting, vote: MeetingVote, new: VoteDraft) -> Rewording:
+def plan_rewording(
+    client: Client, folder: Path, meeting: Meeting, vote: MeetingVote, new: VoteDraft
+) -> Rewording:
     """Return what replacing a vote's draft would do. It changes nothing."""
-    return Rewording(vote, new, count_instructions(folder, meeting, vote))
+    amendments = read_amendments(client, folder, meeting, vote)
+    follows_amendment = any(amendment.needs_rewording for amendment in amendments)
+    return Rewording(vote, new, count_instructions(folder, meeting, vote), follows_amendment)
 
 
 def require_correction(folder: Path, rewording: Rewording) -> None:
@@ -105,6 +114,11 @@ def require_correction(folder: Path, rewording: Rewording) -> None:
     if not has_store(folder):
         problem = "the instructions are beside the member list, which is not here; give --codes"
         raise LocalError(problem)
+    if rewording.needs_answer and rewording.follows_amendment:
+        raise LocalError(
+            f"{rewording.vote.name}: the instructions cannot stay, because an amendment changes "
+            "the meaning; save it as a change of meaning"
+        )
     if rewording.needs_answer and rewording.places is None:
         raise local_error(
             f"{rewording.vote.name}: the instructions cannot stay, because the choices or the way "

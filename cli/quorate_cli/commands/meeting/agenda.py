@@ -40,7 +40,7 @@ from quorate_counting.publishing.rule_wording import (
     describe_tie_rule,
     describe_vote_limits,
 )
-from quorate_office.agenda_numbers import renumbering_warning, vote_numbers
+from quorate_office.agenda_numbers import amended_number, renumbering_warning, vote_numbers
 from quorate_office.election_toml import (
     ElectionFileError,
     names_answers,
@@ -49,7 +49,7 @@ from quorate_office.election_toml import (
 )
 from quorate_office.meetings import agenda, exclusions, roll_calls, weighting
 from quorate_office.meetings.rewording import plan_rewording
-from quorate_office.meetings.votes import draft_of, find_item, find_vote, retitled
+from quorate_office.meetings.votes import draft_of, find_item, find_vote, is_unopened, retitled
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_record.meetings import VoteDraft
 
@@ -224,6 +224,8 @@ def add(  # noqa: PLR0913 - a vote has that many properties
 
     with settings.client() as client:
         meeting = client.get_meeting(name)
+        if amends:
+            amends = _motion_before_place(meeting, amends)
         excluded = _member_numbers(client, codes, name, exclude)
         draft = draft_of(question, secret=secret, excluded=excluded)
         if roll_call is None:
@@ -246,6 +248,20 @@ def add(  # noqa: PLR0913 - a vote has that many properties
         warn_of_untold_changes(client, codes, name)
         _warn_of_lost_proxies(client, codes, meeting, draft)
         _advise_on_weights(settings, meeting, draft, result, is_default=count_every_ballot is None)
+
+
+def _motion_before_place(meeting: Meeting, typed: str) -> str:
+    """Read a typed digit as a motion's number, if its place holds no motion that can be amended.
+
+    Each amendment moves its motion down the list, so `--amends 1` would next mean the amendment.
+    """
+    in_place = find_item(meeting, typed)
+    can_be_meant = is_unopened(in_place) and not amended_number(meeting, in_place.name)
+    if not can_be_meant:
+        for name, number in vote_numbers(meeting).items():
+            if number == typed:
+                return name
+    return typed
 
 
 def _store(  # noqa: PLR0913, PLR0917 - a vote and its place
@@ -330,7 +346,7 @@ def reword(  # noqa: PLR0913 - a vote has that many properties
 
         folder = officer_folder(codes)
         meaning = MeaningQuestion(same_meaning=same_meaning)
-        is_correction = meaning.is_correction(plan_rewording(folder, meeting, vote, draft))
+        is_correction = meaning.is_correction(plan_rewording(client, folder, meeting, vote, draft))
         result = agenda.reword_vote(
             client,
             folder,

@@ -6,8 +6,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from quorate_client import ActionOutcome, MeetingResult, VoteState
-from quorate_office.meetings import agenda, amendments, minutes_notes
+from quorate_client import ActionOutcome, LocalError, MeetingResult, VoteState
+from quorate_office.meetings import agenda, amendments, minutes_notes, rewording
 from quorate_office.meetings.minutes_amendments import describe_history, read_history
 from quorate_office.meetings.votes import draft_of, motion, retitled
 from quorate_office.store.database import Store
@@ -149,6 +149,26 @@ def test_edit_that_keeps_the_words_is_no_answer(hall):
     assert (
         "It is not recorded whether the motion's wording includes amendment 1a." in hall.minutes()
     )
+
+
+def correct(hall, text):
+    budget = hall.votes[BUDGET]
+    draft = draft_of(motion(text))
+    agenda.reword_vote(hall.client, hall.folder, hall.meeting, budget, draft, is_correction=True)
+
+
+def test_instructions_for_the_motion_as_moved_cannot_stay_for_the_amended_one(hall, monkeypatch):
+    monkeypatch.setattr(rewording, "count_instructions", lambda *_: 3)
+    hall.hold(CUT, "adopted")
+    with pytest.raises(LocalError, match="an amendment changes the meaning"):
+        correct(hall, "Spend 33,000")
+    assert hall.awaiting() == ["1a:adopted"]
+
+
+def test_amended_wording_is_no_correction_in_the_minutes(hall):
+    hall.hold(CUT, "adopted")
+    correct(hall, "Spend 33,000")
+    assert hall.minutes()[0] == "Moved as Spend 36,500"
 
 
 def test_minutes_say_that_an_adopted_amendment_was_left_out(hall):

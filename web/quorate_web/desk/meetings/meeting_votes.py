@@ -306,12 +306,16 @@ async def _check_meaning(
     """Return what saving does to instructions. Raises FormError if the officer has yet to say."""
     if old is None:
         return []
-    rewording = await asyncio.to_thread(plan_rewording, ctx.desk.folder, meeting, old, draft)
-    if rewording.needs_answer and submitted.same_meaning is None:
+    folder = ctx.desk.folder
+    rewording = await ctx.desk.run(
+        lambda client: plan_rewording(client, folder, meeting, old, draft)
+    )
+    is_asked = rewording.needs_answer and not rewording.follows_amendment
+    if is_asked and submitted.same_meaning is None:
         raise FormError(FieldError("meaning", _NO_MEANING))
     if submitted.same_meaning:
         try:
-            require_correction(ctx.desk.folder, rewording)
+            require_correction(folder, rewording)
         except LocalError as error:
             raise FormError(FieldError("meaning", describe_error(error))) from None
     return _describe_effects(meeting, rewording, is_correction=bool(submitted.same_meaning))

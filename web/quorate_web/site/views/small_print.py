@@ -44,6 +44,8 @@ async def small_print_page(ctx: RequestContext) -> Response:
     name = ctx.query("name")
     fingerprint = ctx.query("e").replace("-", "").upper()
     subject = await _read_subject(ctx, name) if name else None
+    if name and subject is None and (removed := await ctx.show_removal(name, 404)):
+        return removed
     listed = list[Election]()
     if subject is None:
         listed = [election async for election in ctx.client.list_elections(page_size=PAGE_SIZE)]
