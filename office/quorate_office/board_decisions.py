@@ -18,7 +18,7 @@ from quorate_client import ActionOutcome, ActionResult, ElectionState, LocalErro
 from quorate_common.messages import Message, message_of
 from quorate_office.election_toml import ElectionFileError, Table, parse_draft_table
 from quorate_office.elections import drafting
-from quorate_office.mail.automatic import schedule_mail
+from quorate_office.mail.automatic import Period, schedule_mail
 from quorate_office.mail.mailer import Mailer
 from quorate_office.organisation.mail_account import SettingError, checking, parse_email
 from quorate_office.roll.directory import Directory
@@ -34,7 +34,6 @@ RULES: Mapping[str, Table | None] = {
 _USUAL_PERIOD = timedelta(days=7)
 _USUAL_HOUR = 20
 _MIN_SUGGESTED_PERIOD = timedelta(hours=1)
-_REMINDER_LEAD = timedelta(days=1)
 _MAX_TITLE_CHARS = 80
 _NAME_DIGITS = 10
 _MAX_NAMES_SHOWN = 10
@@ -62,15 +61,20 @@ class DecisionPlan(NamedTuple):
     """A decision that can be opened.
 
     Attributes:
-        reminder: when those who have not voted are reminded.
+        period: from now until the deadline.
         is_opened: this very decision has been opened before.
     """
 
     written: WrittenElection
     member_set: MemberSet
     choices: Choices
-    reminder: datetime
+    period: Period
     is_opened: bool
+
+    @property
+    def reminder(self) -> datetime:
+        """When those who have not voted are reminded."""
+        return datetime.fromtimestamp(self.period.reminder, UTC)
 
     @property
     def voters_digest(self) -> str:
@@ -125,9 +129,8 @@ def plan_decision(
         drafting.require_future_end(client, written.definition)
     with checking("wording"):
         is_opened = drafting.progress(client, written).is_announced
-    period = choices.ends - client.cluster_clock()
-    reminder = choices.ends.astimezone(UTC) - min(_REMINDER_LEAD, period / 2)
-    return DecisionPlan(written, member_set, choices, reminder, is_opened)
+    period = Period(client.cluster_clock().timestamp(), choices.ends.timestamp())
+    return DecisionPlan(written, member_set, choices, period, is_opened)
 
 
 def open_decision(directory: Directory, plan: DecisionPlan) -> ActionResult:
@@ -143,9 +146,7 @@ def open_decision(directory: Directory, plan: DecisionPlan) -> ActionResult:
 
     def store_mail_and_choices() -> None:
         with store.transaction() as database:
-            schedule_mail(
-                store, written.name, definition_hash, reminder=plan.reminder, ends=choices.ends
-            )
+            schedule_mail(store, written.name, definition_hash, plan.period)
             row = (choices.set_id, choices.rule, opened_at, choices.ends.timestamp())
             database.execute("REPLACE INTO last_decision VALUES (1, ?, ?, ?, ?)", row)
 

@@ -7,10 +7,13 @@ from datetime import timedelta
 import pytest
 
 from lifecycle.installation import RefusedError
+from lifecycle.officers.secretary import Secretary
 from lifecycle.results import words_of
 from lifecycle.world import World
 from quorate_client import ActionOutcome
 from quorate_office.elections import drafting
+from quorate_office.mail import Mailer
+from quorate_office.mail.automatic import has_waiting_mail, note_due_mail
 from quorate_office.roll.credentials import codes_in
 
 pytestmark = pytest.mark.long
@@ -113,12 +116,81 @@ def test_draft_warns_of_a_missing_address_and_an_unreachable_quorum(office):
     assert "The quorum cannot be reached" in page
 
 
-def test_announced_decision_names_the_commands_for_its_mail(office):
+def test_announced_decision_names_the_command_for_its_mail(office):
     office.draft(["Ben Bold"], "roll_call = true")
     messages = []
     office.run("election", "announce", "chair", "--yes", messages=messages)
-    for command in ("invite", "remind", "results"):
-        assert f"quorate mail {command} chair" in messages[0]
+    assert "quorate mail invite chair" in messages[0]
+    assert "a running desk sends one reminder and the result" in messages[0]
+
+
+@pytest.fixture
+def _quick_jobs(monkeypatch):
+    for name in ("POLL_S", "AUTOMATIC_POLL_S", "WATCH_S"):
+        monkeypatch.setattr(f"quorate_office.jobs.mail.{name}", 0.05)
+
+
+def announce_decision(office):
+    """Announce a roll call of Ben and Cyn, who have three days."""
+    office.draft(["Ben Bold", "Cyn Cole"], "roll_call = true\nclose_by_hand = true")
+    office.run("election", "announce", "chair", "--yes")
+
+
+def invite(office):
+    office.run("mail", "invite", "chair", "--yes")
+    Secretary(office.world).await_mail(2)
+
+
+def await_subjects(office):
+    """Wait for one mail to each of the two, and return the first words of their subjects."""
+    return {mail["Subject"].partition(":")[0] for _, mail in Secretary(office.world).await_mail(2)}
+
+
+def days_to_reminders(office):
+    note_due_mail(office.installation.client, office.folder)
+    reminders = Mailer(office.folder).reminders("chair")
+    return [round((due - office.world.now) / timedelta(days=1)) for due in reminders]
+
+
+@pytest.mark.extended
+@pytest.mark.usefixtures("_quick_jobs")
+def test_decision_from_a_file_gets_one_reminder_and_its_result(office):
+    office.installation.start_desk()
+    announce_decision(office)
+    invite(office)
+    office.world.clock.shift(timedelta(days=2, hours=1))
+    assert await_subjects(office) == {"Reminder"}
+
+    office.run("election", "extend", "chair", "--for=5d")
+    assert days_to_reminders(office) == []
+    office.run("election", "close", "chair", "--yes")
+    assert await_subjects(office) == {"Result"}
+    assert not has_waiting_mail(office.folder)
+
+
+@pytest.mark.extended
+def test_later_deadline_moves_the_waiting_reminder_but_not_an_officers_own(office):
+    announce_decision(office)
+    invite(office)
+    tomorrow = office.world.now + timedelta(days=1)
+    Mailer(office.folder).add_reminders(office.installation.client, "chair", [tomorrow])
+    assert days_to_reminders(office) == [1, 2]
+    office.run("election", "extend", "chair", "--for=10d")
+    assert days_to_reminders(office) == [1, 9]
+
+    office.run("election", "close", "chair", "--yes")
+    page = office.installation.browser.get("/election?name=chair").text
+    assert "Next reminder" not in page
+
+
+@pytest.mark.extended
+def test_reminder_scheduled_before_the_invitation_is_the_only_one(office):
+    announce_decision(office)
+    tomorrow = office.world.now + timedelta(days=1)
+    Mailer(office.folder).add_reminders(office.installation.client, "chair", [tomorrow])
+    invite(office)
+    assert days_to_reminders(office) == [1]
+    assert has_waiting_mail(office.folder)
 
 
 @pytest.mark.extended

@@ -87,8 +87,10 @@ def read_mail_state(
     try:
         is_running = bool(sender.runs(name))
         state = MailState(name, mailer.batches(election), mailer.reminders(name), is_running)
-        if isinstance(election, str) or not (election.state in _CURRENT or election.meeting):
+        if isinstance(election, str):
             return state
+        if not (election.state in _CURRENT or election.meeting):
+            return state._replace(scheduled=())  # they stay stored until due, and are never sent
         invitation = state.latest(Kind.INVITATION)
         signs_in = bool(organisation.sign_in)
         printed, due = count_letters(folder, election, invitation, signs_in=signs_in)

@@ -70,6 +70,7 @@ class Audience:
         participation: who has voted, for a result. Until `with_participation`, it names nobody.
         roll_call: who voted how, for the result of a roll call.
         wording: the paragraphs of a board's decision, which each mail with its link has in full.
+        decision: the election, if it is a board's decision and the mail has its link.
     """
 
     election: LetterElection
@@ -88,6 +89,7 @@ class Audience:
     participation: Participation | None = None
     roll_call: RollCall | None = None
     wording: Sequence[str] = ()
+    decision: Election | None = None
 
     @property
     def readers(self) -> frozenset[str] | None:
@@ -198,7 +200,7 @@ def _voting_subject(client: Client, name: str, election: Election, kind: Kind) -
     )
     if election.is_decision:
         definition = client.get_election_details(name).definition
-        subject = replace(subject, wording=_whole_wording(definition))
+        subject = replace(subject, wording=_whole_wording(definition), decision=election)
     if kind == Kind.CORRECTION:
         details = client.get_election_details(name)
         corrected = _with_corrections(described, details)

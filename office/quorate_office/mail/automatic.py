@@ -1,16 +1,18 @@
 """The mail of a board's decision, which a desk sends by itself: invitation, reminder and result.
 
-Rule 1. All three are stored before the election is announced, so an interruption loses none. The
-        reminder is an ordinary scheduled one. The other two are rows that wait for their moment.
+Rule 1. The short form stores all three before it announces, so an interruption loses none. Any
+        other decision is invited by an officer, and gets the rest with that batch. The reminder is
+        an ordinary scheduled one. The other two are rows that wait for their moment.
 Rule 2. One transaction deletes a row and notes its run, so only one desk begins that mail.
 Rule 3. The rows name the definition's hash. Another election of the same name gets no mail.
 Rule 4. A restored store cannot know what has gone out since its backup. So it drops the mail that
         is due when a desk first looks at it, and keeps the rest. A shared store goes back with
         its cluster, and has no mark from a backup. There the time of the restore decides.
+Rule 5. The reminder's time follows from the result's row. So a later deadline can move it while it
+        waits, and leaves the reminders that an officer has scheduled.
 """
 
 import time
-from datetime import datetime
 from functools import partial
 from pathlib import Path
 from typing import NamedTuple
@@ -25,29 +27,61 @@ from quorate_proto.v1.election_pb2 import Election
 _DUE_IN = {Kind.INVITATION: ElectionState.OPEN, Kind.RESULTS: ElectionState.PUBLISHED}
 """The state of the election in which each mail is sent."""
 _WHERE_ROW = "WHERE election = ? AND kind = ?"
+_REMINDER_LEAD_S = 86_400
 
 # ruff: noqa: S608 - only constants are put into statements
 
 
+class Period(NamedTuple):
+    """The Unix times between which a decision's voters can answer."""
+
+    begins: float
+    ends: float
+
+    @property
+    def reminder(self) -> float:
+        """The Unix time of the reminder: a day before the end, and halfway at the earliest."""
+        return self.ends - min(_REMINDER_LEAD_S, (self.ends - self.begins) / 2)
+
+
 class _Row(NamedTuple):
-    """A mail that waits. `ends` is the Unix time of the election's deadline."""
+    """A mail that waits."""
 
     election: str
     kind: Kind
     definition_hash: bytes
-    ends: float
+    period: Period
     is_restored: bool
 
 
-def schedule_mail(
-    store: Store, election: str, definition_hash: bytes, *, reminder: datetime, ends: datetime
-) -> None:
+def schedule_mail(store: Store, election: str, definition_hash: bytes, period: Period) -> None:
     """Store an election's three mails (rule 1). Raises LocalError."""
-    with store.transaction() as database:
+    with store.transaction():
         for kind in _DUE_IN:
-            row = (election, kind, definition_hash, ends.timestamp())
-            database.execute("REPLACE INTO mail_automatic VALUES (?, ?, ?, ?, 0)", row)
-        MailQueue(store).set_reminders(election, [reminder.timestamp()])
+            _put(store, _Row(election, kind, definition_hash, period, is_restored=False))
+        MailQueue(store).set_reminders(election, [period.reminder])
+
+
+def follow_invitation(store: Store, decision: Election, now: float) -> None:
+    """Store the reminder and the result, unless the short form has (rule 1). Raises LocalError.
+
+    An officer who has scheduled reminders gets no further one.
+    """
+    name = decision.name
+    query = f"SELECT definition_hash FROM mail_automatic {_WHERE_ROW}"
+    period = Period(max(now, decision.open_time.ToSeconds()), decision.end_time.ToSeconds())
+    queue = MailQueue(store)
+    with store.transaction():
+        if store.query(query, (name, Kind.RESULTS)) == [(decision.definition_hash,)]:
+            return
+        _put(store, _Row(name, Kind.RESULTS, decision.definition_hash, period, is_restored=False))
+        if all(election != name for election, _ in queue.reminders()):
+            queue.set_reminders(name, [period.reminder])
+
+
+def _put(store: Store, row: _Row) -> None:
+    values = (row.election, row.kind, row.definition_hash, *row.period, row.is_restored)
+    store.query("REPLACE INTO mail_automatic VALUES (?, ?, ?, ?, ?, ?)", values)
 
 
 def has_waiting_mail(folder: Path) -> bool:
@@ -70,15 +104,15 @@ def note_due_mail(client: Client, folder: Path) -> None:
 def _rows(store: Store) -> list[_Row]:
     rows = store.query("SELECT * FROM mail_automatic ORDER BY ends, election, kind")
     return [
-        _Row(election, Kind(kind), definition_hash, ends, bool(is_restored))
-        for election, kind, definition_hash, ends, is_restored in rows
+        _Row(election, Kind(kind), definition_hash, Period(begins, ends), bool(is_restored))
+        for election, kind, definition_hash, begins, ends, is_restored in rows
     ]
 
 
 def _advance(store: Store, row: _Row, election: Election) -> None:
     """Act on one row. While its mail has to wait, nothing is written."""
     if election.definition_hash != row.definition_hash:  # rule 3
-        if row.ends < time.time():  # until then, the officer may finish opening it
+        if row.period.ends < time.time():  # until then, the officer may finish opening it
             _take(store, row)
         return
     if election.HasField("restore"):
@@ -92,6 +126,18 @@ def _advance(store: Store, row: _Row, election: Election) -> None:
         _note_run(store, row)
     elif election.state in {ElectionState.PUBLISHED, ElectionState.ANNULLED}:
         _take(store, row)
+    elif row.kind == Kind.RESULTS and election.end_time.ToSeconds() > row.period.ends:
+        _move_reminder(store, row, election.end_time.ToSeconds())
+
+
+def _move_reminder(store: Store, row: _Row, ends: float) -> None:
+    """Apply rule 5."""
+    longer = row.period._replace(ends=ends)
+    with store.transaction() as database:
+        update = f"UPDATE mail_automatic SET ends = ? {_WHERE_ROW}"
+        database.execute(update, (ends, row.election, row.kind))
+        move = "UPDATE OR REPLACE mail_reminders SET due = ? WHERE election = ? AND due = ?"
+        database.execute(move, (longer.reminder, row.election, row.period.reminder))
 
 
 def _was_due_at_restore(kind: Kind, election: Election) -> bool:

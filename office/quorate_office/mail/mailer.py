@@ -38,6 +38,7 @@ from quorate_office.mail.audience import (
     with_participation,
     with_voters,
 )
+from quorate_office.mail.automatic import follow_invitation
 from quorate_office.mail.carrier import Carrier
 from quorate_office.mail.carrier import MailboxFailure as MailboxFailure
 from quorate_office.mail.carrier import describe_reason as describe_reason
@@ -500,6 +501,8 @@ class Mailer(Carrier, Reminders, Tracking):
             runs.begin(run)
             if plan.batch is None:
                 runs.join_new_batch(name, kind)
+                if kind == Kind.INVITATION and audience.decision is not None:
+                    follow_invitation(queue.store, audience.decision, now)
             runs.set_problem(name, kind, "")
 
         saved_batch = queue.save(

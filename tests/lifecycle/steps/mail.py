@@ -2,10 +2,13 @@
 
 from collections import Counter
 from contextlib import suppress
+from functools import partial
 
 from lifecycle.installation import RefusedError
 from lifecycle.steps.corrections import admit_latecomers, post_notice
 from lifecycle.steps.sign_in import sign_in_to
+from quorate_office.store.database import Store
+from quorate_office.store.locks import retrying
 
 
 def _uninvited(world, occasion):
@@ -21,6 +24,7 @@ def invite(world, choose, occasion):
     if choose.chance("outage", 0.1):
         _invite_during_outage(world, choose, occasion)
     world.officer.mail(occasion, "invitation")
+    _leave_mail_to_the_steps(world, occasion)
     post.deliver()
     missed = _uninvited(world, occasion)
     assert not any(map(post.reaches, missed)), f"no mail invites {missed} to {occasion}"
@@ -28,6 +32,19 @@ def invite(world, choose, occasion):
         post.deliver_letters(occasion, *world.officer.print_letters(occasion))
     missed = _uninvited(world, occasion)
     assert not missed, f"no letter invites {missed} to {occasion}"
+
+
+def _leave_mail_to_the_steps(world, occasion):
+    """Drop a decision's automatic reminder and result, which would come during any later step.
+
+    `decide_by_mail` waits for them, and checks them.
+    """
+    if occasion is world.club.meeting or not occasion.is_decision:
+        return
+    with Store(world.installation.folder) as store:
+        for table in ("mail_automatic", "mail_reminders"):
+            delete = f"DELETE FROM {table} WHERE election = ?"  # noqa: S608 - two constants
+            retrying(partial(store.query, delete, (occasion.name,)))
 
 
 def _invite_during_outage(world, choose, occasion):
@@ -84,6 +101,7 @@ def resend(world, choose):
     world.log(f"{person} has lost the invitation to {occasion}")
     club.mailed.discard((occasion.name, world.code_of(person, occasion), person.email))
     world.officer.resend(occasion, person)
+    _leave_mail_to_the_steps(world, occasion)
     readers = [reader for reader, _ in post.deliver()]
     assert readers == [person], f"{readers} get the invitation that {person} asked for"
 

@@ -289,14 +289,9 @@ def announce(  # noqa: PLR0913 - one argument per option
     message = f"{verb}: {name}, {voting_period(election)}"
     console.print_result(document, message, as_json=settings.json)
     if election.is_decision:
-        _print_mail_commands(settings, name)
-
-
-def _print_mail_commands(settings: Settings, name: str) -> None:
-    """Name a decision's mail, since a desk sends it only for those from its short form."""
-    console.print_note("note: no desk sends this decision's mail by itself; send each when due:")
-    for command in ("invite", "remind", "results"):
-        console.print_note("  " + command_line("quorate", "mail", command, name, *settings.flags()))
+        invite = command_line("quorate", "mail", "invite", name, *settings.flags())
+        console.print_note(f"next: {invite}")
+        console.print_note("after that, a running desk sends one reminder and the result by itself")
 
 
 def _announce_file(

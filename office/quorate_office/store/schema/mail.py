@@ -116,7 +116,8 @@ AUTOMATIC = Table(
     Holds.PLAIN,
     """
     CREATE TABLE mail_automatic (  -- see `mail.automatic`
-        election TEXT, kind TEXT, definition_hash BLOB NOT NULL, ends REAL NOT NULL,
+        election TEXT, kind TEXT, definition_hash BLOB NOT NULL,
+        begins REAL NOT NULL, ends REAL NOT NULL,
         is_restored INTEGER NOT NULL DEFAULT 0,  -- set in a backup
         PRIMARY KEY (election, kind)
     );
