@@ -6,7 +6,7 @@ from datetime import timedelta
 
 import pytest
 
-from lifecycle.installation import RefusedError
+from lifecycle.installation import RefusedError, wait_until
 from lifecycle.officers.secretary import Secretary
 from lifecycle.results import words_of
 from lifecycle.world import World
@@ -166,6 +166,29 @@ def test_decision_from_a_file_gets_one_reminder_and_its_result(office):
     office.run("election", "close", "chair", "--yes")
     assert await_subjects(office) == {"Result"}
     assert not has_waiting_mail(office.folder)
+
+
+@pytest.mark.extended
+@pytest.mark.usefixtures("_quick_jobs")
+def test_result_goes_out_once_the_mail_server_can_be_reached_again(office, monkeypatch):
+    office.installation.start_desk()
+    announce_decision(office)
+    invite(office)
+    browser = office.installation.browser
+
+    def refuse(*_):
+        raise ConnectionRefusedError
+
+    def is_explained():
+        return "cannot be reached" in browser.get("/election?name=chair").text
+
+    with monkeypatch.context() as outage:
+        outage.setattr("smtplib.SMTP.connect", refuse)
+        outage.setattr("quorate_office.jobs.mail.resume_unreachable", lambda *_: False)
+        office.run("election", "close", "chair", "--yes")
+        wait_until(is_explained, "the decision's page says why its mail has stopped")
+    assert await_subjects(office) == {"Result"}
+    assert not is_explained()
 
 
 @pytest.mark.extended

@@ -26,7 +26,7 @@ from quorate_common.messages import Message, message_of
 from quorate_office import sharing
 from quorate_office.jobs.runner import Runner, is_in_service
 from quorate_office.letters.mailing import election_or_meeting, under_way
-from quorate_office.mail.automatic import has_waiting_mail, note_due_mail
+from quorate_office.mail.automatic import has_waiting_mail, note_due_mail, resume_unreachable
 from quorate_office.mail.ledger import LEASE, TRANSIENT, BusyError
 from quorate_office.mail.link_requests import send_requested
 from quorate_office.mail.mailer import Mailer, Request, describe_reason
@@ -264,9 +264,11 @@ class BackgroundSender:
             self._begin(Run(request, note.id))
 
     def _remind(self) -> None:
-        """Note the due reminders. `_watch` sends them, outside the lease of this job."""
+        """Note the due reminders and retries. `_watch` sends them, outside this job's lease."""
         self.note_automatic_mail()  # it drops the reminders that a restore would repeat
         with self._connect() as client:
+            if resume_unreachable(client, self._folder):
+                self._may_have_left_runs = True
             due = self._mailer([]).due_reminders(client)
         for request in due:
             self._change_notes(partial(self._note_reminder, request.election))

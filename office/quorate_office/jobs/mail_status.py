@@ -37,6 +37,7 @@ class MailState(NamedTuple):
         running: whether some desk is sending its mail.
         letters_printed: how many members have a printed letter.
         letters_due: how many members have neither the invitation nor a letter.
+        problem: why a batch has stopped with mail left, or an empty string.
     """
 
     election: str
@@ -45,6 +46,7 @@ class MailState(NamedTuple):
     running: bool = False
     letters_printed: int = 0
     letters_due: int = 0
+    problem: str = ""
 
     def latest(self, kind: str) -> Batch | None:
         """Return the last batch of a kind."""
@@ -87,6 +89,9 @@ def read_mail_state(
     try:
         is_running = bool(sender.runs(name))
         state = MailState(name, mailer.batches(election), mailer.reminders(name), is_running)
+        unfinished = [batch for batch in state.batches if batch.pending]
+        if unfinished and not is_running:
+            state = state._replace(problem=sender.problem(name, Kind(unfinished[-1].kind)))
         if isinstance(election, str):
             return state
         if not (election.state in _CURRENT or election.meeting):

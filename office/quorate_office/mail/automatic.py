@@ -10,6 +10,8 @@ Rule 4. A restored store cannot know what has gone out since its backup. So it d
         its cluster, and has no mark from a backup. There the time of the restore decides.
 Rule 5. The reminder's time follows from the result's row. So a later deadline can move it while it
         waits, and leaves the reminders that an officer has scheduled.
+Rule 6. Nobody watches a decision's mail, so it is tried again while the server cannot be reached.
+        A refusal waits for an officer, since repeating a wrong password may lock the account.
 """
 
 import time
@@ -94,11 +96,27 @@ def note_due_mail(client: Client, folder: Path) -> None:
     """Note a run for each mail that is due, and drop those that never will be."""
     with Store(folder, create=False) as store:
         for row in _rows(store):
-            try:
-                election = client.get_election(row.election)
-            except NotFound:
-                election = Election()
+            election = _election_or_empty(client, row.election)
             retrying(partial(_advance, store, row, election))
+
+
+def resume_unreachable(client: Client, folder: Path) -> bool:
+    """Apply rule 6, and return whether a run was noted."""
+    query = "SELECT election, kind FROM mail_problems WHERE code IN (?, ?)"
+    has_noted = False
+    with Store(folder, create=False) as store:
+        for name, kind in store.query(query, ("mail-unreachable", "microsoft-unreachable")):
+            if kind in {*_DUE_IN, Kind.REMINDER} and _election_or_empty(client, name).is_decision:
+                retrying(partial(Runs(store).add, name, Kind(kind), is_left=True))
+                has_noted = True
+    return has_noted
+
+
+def _election_or_empty(client: Client, name: str) -> Election:
+    try:
+        return client.get_election(name)
+    except NotFound:
+        return Election()
 
 
 def _rows(store: Store) -> list[_Row]:

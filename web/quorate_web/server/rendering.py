@@ -45,7 +45,7 @@ from quorate_office.i18n import (
 from quorate_office.i18n.regions import regional_locale
 from quorate_record.formats.definition import format_fingerprint
 from quorate_web.server.i18n import End, Text
-from quorate_web.server.i18n.errors import warning_texts
+from quorate_web.server.i18n.errors import error_text, warning_texts
 from quorate_web.server.i18n.locales import LANGUAGE_NAMES, Localizer
 from quorate_web.server.middleware.security import content_security_policy
 from quorate_web.server.settings import Language, Settings
@@ -222,6 +222,7 @@ def _filters(localizer: Localizer, hidden: Sequence[Path]) -> dict[str, Any]:
         **FILTERS,
         "brief": localizer.format_short,
         "brief_end": partial(localizer.format_short, edge=Edge.ENDED),
+        "error_text": error_text,
         "warning_texts": warning_texts,
         "ballot_label": partial(_choice_label, gettext=gettext),
         "ballot_grade": partial(_grade_label, gettext=gettext),
