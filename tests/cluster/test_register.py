@@ -74,6 +74,12 @@ def send(office, name, kind):
     Mailer(office.folder, Organisation.load(office.folder)).send(office.client, Request(name, kind))
 
 
+@pytest.mark.extended
+def test_title_stands_apart_from_its_decisions_number(office):
+    Board(office.client, office.folder, DIRECTORS).open("audit", "Accept them?", title="Accounts")
+    assert "/1 · Accounts" in read(office, "/decisions/print")
+
+
 def test_register_follows_a_decision_through_erasure_and_deletion(office):
     year = datetime.now(UTC).year
     board = Board(office.client, office.folder, DIRECTORS)
