@@ -8,8 +8,10 @@ from urllib.parse import urlencode
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
+from quorate_client import RollChange
 from quorate_counting import Question
 from quorate_office.meetings import secret
+from quorate_proto.signing.roll import Change
 from support.browsers.booth import WITHOUT_CURVES
 from support.browsers.tweetnacl import ADDRESS, needs_library
 from support.nodes.cluster import eventually
@@ -398,3 +400,21 @@ def test_holder_casts_different_answers_with_one_button(chromium: Browser, site:
     site.close(vote)
     assert site.results(vote)[0].counts == (1, 1, 1)
     assert not window.complaints
+
+
+@pytest.mark.extended
+def test_a_secret_vote_has_the_organisations_word_for_shares(
+    chromium: Browser, tmp_path: Path
+) -> None:
+    with Council(tmp_path, 3, settings='shares_word = "tantièmes"\n') as site:
+        site.office(lambda client: client.change_roll([RollChange(Change(1, "staff", 40), "")]))
+        meeting = Assembly(site)
+        charter = site.office(lambda client: secret.prepare(client, tmp_path, meeting.name))
+        owner = site.someone()
+        meeting.admit(owner, site.someone(), site.someone())
+        vote = meeting.prepare(secret=True, weighted=True, count_every_ballot=True)
+        site.office(lambda client: secret.open_secret_vote(client, tmp_path, meeting.name, vote))
+        window = Window(chromium, owner.site_url)
+        follow_link(window.page, meeting, owner, charter.fingerprint.replace("-", ""))
+        expect(window.page.locator(".ballot")).to_contain_text("the same amount in tantièmes")
+        window.context.close()

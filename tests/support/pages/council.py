@@ -68,13 +68,14 @@ class Council:
         hosts: Three names from `support.pages.https`. With them, the web servers use HTTPS.
         cookie_domain: The web servers' setting. A later change applies to those started after it.
         names: Further voters. Like those of old letters, their codes work only with the name.
+        settings: Further lines for the web servers' settings.
 
     Attributes:
         site_urls: The web servers' addresses.
         codes: Each voter's code, by name.
     """
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 - all but two are optional
         self,
         folder: Path,
         voters: int,
@@ -82,7 +83,9 @@ class Council:
         hosts: Sequence[str] = (),
         cookie_domain: str = "",
         names: Sequence[str] = (),
+        settings: str = "",
     ) -> None:
+        self._settings = settings
         self._hosts = hosts
         self.cookie_domain = cookie_domain
         self._folder = folder
@@ -193,7 +196,7 @@ class Council:
         settings = _WEB_SETTINGS.format(listen=f"127.0.0.1:{port}", site_urls=self.site_urls)
         if self._hosts:
             settings += _HTTPS_SETTINGS.format(cookie_domain=self.cookie_domain)
-        config.write_text(settings)
+        config.write_text(settings + self._settings, "utf-8")
         log = self.log(site_url)
         self._processes[site_url] = programs.start("quorate-web", "--config", config, log=log)
 

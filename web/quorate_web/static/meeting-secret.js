@@ -13,7 +13,7 @@ import { ballotWeights } from "/booth/formats/meeting.js";
 import { kindOf } from "/booth/formats/questions.js";
 import { openSecretVote } from "/booth/meeting/secret_vote.js";
 import { grouped, make } from "/booth/ui/dom.js";
-import { errorMessage, loadCatalogues, localized, setLanguage, translate } from "/booth/ui/i18n.js";
+import { errorMessage, loadCatalogues, localized, setConventions, setLanguage, translate } from "/booth/ui/i18n.js";
 import { prose } from "/booth/ui/markdown.js";
 import { caveats, riskNotice, weightNotice } from "/booth/ui/notices.js";
 import { deriveLookup, readCode } from "/booth/voter/codes.js";
@@ -24,7 +24,7 @@ export async function secretVotes({ member, fingerprint, servers, liveServer, te
   usePolicy(policy);
   setHedgeDelay(HALL_MS);
   setLanguage(document.documentElement.lang);
-  await loadCatalogues();
+  await Promise.all([loadCatalogues(), setConventions({ shares_word: texts.sharesWord })]);
   checkBrowser().catch(warnOfBrowser); // before any vote opens
   const votes = new Map();
   let checkedCode = ""; // lookups count as attempts to log in, so a holder's ballots share one
