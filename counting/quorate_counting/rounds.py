@@ -12,11 +12,10 @@ Rule 5. A text such as "Elect three" is wrong for fewer seats. If some are fille
         therefore have any text, with exactly the open seats and the candidates who go on.
 """
 
-import json
 from collections.abc import Iterable, Sequence
-from hashlib import sha256
 from typing import NamedTuple
 
+from quorate_counting.ballot_digest import ballot_digest
 from quorate_counting.decision import runoff_candidates, runoff_question
 from quorate_counting.questions import Question
 from quorate_counting.result import Result
@@ -41,12 +40,6 @@ class RoundFacts(NamedTuple):
     ends_us: int
     groups: Sequence[str]
     questions: Sequence[Question] = ()
-
-
-def ballot_digest(groups: Iterable[str], questions: Iterable[Question]) -> bytes:
-    """Return a hash of what rule 1 compares. The order of the candidates does not matter."""
-    asked = [[question.text, question.seats, sorted(question.choices)] for question in questions]
-    return sha256(json.dumps([sorted(groups), asked]).encode()).digest()
 
 
 def open_questions(counted: Iterable[tuple[Question, Result]]) -> list[Question]:

@@ -11,12 +11,12 @@ the same named voters.
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from quorate_counting.ballot_digest import ballot_digest
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.questions import Question
 from quorate_counting.rounds import (
     MAX_GAP_US,
     RoundFacts,
-    ballot_digest,
     is_named_after,
     is_runoff,
     open_questions,

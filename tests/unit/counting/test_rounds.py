@@ -4,12 +4,13 @@ from dataclasses import replace
 
 import pytest
 
+from quorate_counting.ballot_digest import ballot_digest
 from quorate_counting.definition import Definition
 from quorate_counting.pitfalls import find_pitfalls
 from quorate_counting.publishing.sentences import CountWording
 from quorate_counting.questions import Question
 from quorate_counting.result import Result, Tie
-from quorate_counting.rounds import MAX_GAP_US, RoundFacts, ballot_digest, is_runoff
+from quorate_counting.rounds import MAX_GAP_US, RoundFacts, is_runoff
 from quorate_office.i18n import LANGUAGES
 from quorate_office.letters.wording import Wording
 

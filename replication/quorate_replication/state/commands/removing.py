@@ -3,7 +3,7 @@
 from hashlib import sha256
 
 from quorate_common.data_format import DataFormat
-from quorate_counting.rounds import ballot_digest
+from quorate_counting.ballot_digest import ballot_digest
 from quorate_proto.internal import command_pb2 as pb
 from quorate_replication.state.access import Access
 from quorate_replication.state.election import Election
