@@ -240,7 +240,8 @@ def test_the_chair_shows_a_motion_and_sees_who_is_missing_and_who_voted_how(owne
     assert "Not voted yet Ada Cyd Dan All votes" in owners.chair()
     assert "Cyd" not in owners.projector()
     desk.press("Close the vote")
-    assert "Yes (1) Eve (proxy: Ada) No (1) Bob Did not vote (3)" in owners.chair("Adopted")
+    names = "Yes (1) Eve (300 shares) (proxy: Ada) No (1) Bob (74.50 shares) Did not vote (3)"
+    assert names in owners.chair("Adopted")
     desk.press("Put on the screen")
     desk.press("Take off the screen")
     assert "Agenda" in owners.projector()

@@ -26,6 +26,7 @@ from quorate_client import (
 )
 from quorate_client.survey import Survey, merge_views
 from quorate_counting.definition import Definition
+from quorate_counting.rounds import is_named_after
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_proto.signing.encoding import digest, to_json
 from quorate_proto.signing.roll import Add, Reissue, Remove
@@ -231,8 +232,14 @@ class OfficeStandIn:
     async def get_removal(self, *_: object, **__: object) -> None:
         return None
 
-    async def get_rounds(self, _: str) -> GetRoundsResponse:
-        return GetRoundsResponse()
+    async def get_rounds(self, name: str) -> GetRoundsResponse:
+        """Find run-offs by their names alone. Real nodes compare the ballots too."""
+        rounds = GetRoundsResponse()
+        for other in self.elections:
+            if is_named_after((other, other), (name, name)):
+                runoff = Election(name=other, state=ElectionState.ELECTION_STATE_OPEN)
+                rounds.later.add(election=runoff)
+        return rounds
 
     async def get_results(self, _: str) -> Results:
         return self.results
