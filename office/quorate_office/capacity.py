@@ -19,6 +19,7 @@ from quorate_office.roll.credentials import codes_in
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.unfinished_import import import_warnings
 from quorate_office.sealed.setup_folder import SetupFolder
+from quorate_office.sealed.setups import named_members
 from quorate_office.store.locks import is_shared
 from quorate_proto.signing.electorate import MAX_ENTRIES
 from quorate_record.anonymity import ordinary_weights_warning
@@ -39,7 +40,8 @@ def capacity_warnings(
     voters: Sequence[Member] = (),
 ) -> list[Message]:
     """Return the warnings for an election that is not announced yet. `voters` are named ones."""
-    warnings = _named_voter_warnings(definition, voters)
+    warnings = [] if is_sealed else _named_voter_warnings(definition, voters)
+    warnings += _address_warnings(voters)
     with suppress(LocalError):  # a damaged folder is reported where it is needed
         if is_practice(definition.groups):
             return []
@@ -60,7 +62,7 @@ def capacity_warnings(
         account = Organisation.load(folder).mail
         warnings += _pace_warnings(account, definition, with_email)
         if with_email and is_shared(folder):
-            mails = _expected_mails(directory, definition, is_sealed=is_sealed)
+            mails = _expected_mails(counts.total, definition, is_sealed=is_sealed)
             with MailQueue.open(folder) as queue:
                 due = sum(_outstanding_mails(client, directory, queue))
                 room = queue.room(mails + due, account.daily_limit) - due
@@ -83,6 +85,10 @@ def _named_voter_warnings(definition: Definition, voters: Sequence[Member]) -> l
         rare_weights = ordinary_weights_warning(weights, definition.weight_unit)
         if rare_weights:
             warnings.append(rare_weights)
+    return warnings
+
+
+def _address_warnings(voters: Sequence[Member]) -> Iterator[Message]:
     without_email = [member.display_name for member in voters if not member.email]
     if without_email:
         names = ", ".join(without_email[:_MAX_NAMES_SHOWN])
@@ -90,8 +96,7 @@ def _named_voter_warnings(definition: Definition, voters: Sequence[Member]) -> l
             f"there is no e-mail address for {names}; enter it in the member list, or invite by "
             "letter"
         )
-        warnings.append(Message(text, code="named-voter-no-address", names=names))
-    return warnings
+        yield Message(text, code="named-voter-no-address", names=names)
 
 
 def setup_warnings(
@@ -102,7 +107,8 @@ def setup_warnings(
         return []
     folder = (setup.codes_file or setup.file).parent
     written, _ = setup.election()
-    warnings = capacity_warnings(client, folder, written.definition, is_sealed=True)
+    voters = named_members(client, setup, written)
+    warnings = capacity_warnings(client, folder, written.definition, is_sealed=True, voters=voters)
     if preview and not preview.key_holder:
         warnings += opening_warnings(preview)
     return warnings
@@ -151,9 +157,8 @@ def _pace_warnings(account: MailAccount, definition: Definition, mails: int) -> 
         yield Message(text, code="capacity-mail", mails=mails)
 
 
-def _expected_mails(directory: Directory, definition: Definition, *, is_sealed: bool) -> int:
+def _expected_mails(voters: int, definition: Definition, *, is_sealed: bool) -> int:
     """Estimate an election's mails: an invitation and the result for all, and one reminder."""
-    voters = directory.counts(definition.groups).total
     # Officers who see the voters remind only those who have not voted, taken to be half.
     reminds_all = is_sealed and not definition.officers_see_voters
     reminders = voters if reminds_all else voters // 2
@@ -166,7 +171,8 @@ def _outstanding_mails(client: Client, directory: Directory, queue: MailQueue) -
         if election.meeting or election.creator or is_practice(election.groups):
             continue
         definition = client.get_election_details(election.name, as_officer=True).definition
-        expected = _expected_mails(directory, definition, is_sealed=bool(election.sealed))
+        voters = directory.counts(definition.groups).total
+        expected = _expected_mails(voters, definition, is_sealed=bool(election.sealed))
         stored = sum(batch.counts.total() for batch in queue.batches(election.name))
         yield max(expected - stored, 0)
 

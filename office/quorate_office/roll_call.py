@@ -17,8 +17,8 @@ from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sentences import Translate, untranslated
 from quorate_office.accepted_names import accepted_names
 from quorate_office.answer_lines import AnswerLine, answer_line
-from quorate_proto.signing.confusables import name_key
 from quorate_proto.signing.encoding import from_json
+from quorate_proto.signing.folding import fold
 from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.meeting_pb2 import RollCallVote
 from quorate_proto.v1.roll_pb2 import Voter
@@ -95,7 +95,7 @@ def read_roll_call(client: Client, name: str) -> RollCall | None:
     with suppress(NotFound):  # the ballots may have been deleted just now
         for voter in client.list_entries(election.electorate):
             entries.append(_entry(voter, votes.pop(voter.number, None)))
-    entries.sort(key=lambda entry: (name_key(entry.display_name), entry.login_id))
+    entries.sort(key=lambda entry: (fold(entry.display_name), entry.login_id))
 
     if len(entries) < election.turnout.eligible or votes:
         if client.get_election(name, as_officer=True).HasField("delete_time"):

@@ -221,13 +221,20 @@ def test_both_accept_the_same_definitions(booth: Booth) -> None:
         {"questions": [written | {"min": 1, "max": 2} | kind], "padded": padded, "version": version}
         for kind, padded, version in product(kinds, (256, 320), (5, 6))
     ]
-    changes += [{"version": 6}]
+    changes += [{"version": 6}, {"groups": [], "version": 6}]
     changes += [{"padded": 64}, {"padded": 130}, {"groups": ["b", "a"]}, {"opens": usual["ends"]}]
     changes += [{"questions": questions[:2]}, {"classes": usual["classes"][::-1]}]
     units = ["0.001", "0.5", "0.0000000001", "1/1", "1/1000", "1/1000000000", "1/3\n", "", 1]
     changes += [{"weight_unit": each, "version": version} for each in units for version in (3, 4)]
     changes += [{"paper": 60, "version": 4}]
     definitions = [to_json(usual | each).decode() for each in changes]
+
+    named = {key: usual[key] for key in usual.keys() - {"late_roll", "reissues", "roll"}}
+    named |= {"groups": [], "codes": "election", "electorate": usual["roll"], "latecomers": 0}
+    for version in (4, 6):
+        changes.append(f"named voters in version {version}")
+        definitions.append(to_json(named | {"version": version}).decode())
+    assert is_valid(definitions[-1])
     found = booth.run(
         """const { isConsistent } = await import("/audit/definition.js");
         const judge = (each) => t.readDefinition(t.utf8(each)).then(isConsistent, () => false);

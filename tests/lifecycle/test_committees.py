@@ -7,6 +7,7 @@ from lifecycle.story import play
 
 BOARD = Step("announce", seed=15, mishap="none")
 """Five named voters, a roll call, and a close when all have voted."""
+SECRET_BALLOT = Step("announce_among_directors", seed=2, mishap="none")
 EVERYBODY_VOTES = Step("count", seed=13, mishap="none")
 STORIES = {
     "a board decides, a director is erased, and the ballots are deleted": (
@@ -42,6 +43,37 @@ STORIES = {
         ],
         {"restore", "make_up", "all-voted"},
     ),
+    "directors vote in secret, by weight": (
+        [
+            found(seed=10, setting=ELECTORATES, mishap="none"),
+            SECRET_BALLOT,
+            EVERYBODY_VOTES,
+        ],
+        {"announce_among_directors", "count"},
+    ),
+    "trustees count the directors' ballots, and a director is erased": (
+        [
+            found(seed=10, setting=OFFLINE_VOTES, mishap="none"),
+            Step("announce_among_directors", seed=1, mishap="none"),
+            EVERYBODY_VOTES,
+            Step("confirm", seed=1, mishap="none"),
+            Step("erase", seed=1, mishap="none"),
+            Step("delete", seed=1, mishap="none"),
+        ],
+        {"announce_among_directors", "confirm", "erase", "delete"},
+    ),
+    "the directors' secret ballot is held again after a restore": (
+        [
+            found(seed=10, setting=ELECTORATES, mishap="none"),
+            Step("announce_among_directors", seed=3, mishap="killed"),
+            Step("back_up", seed=1, mishap="none"),
+            Step("pass_time", seed=1, mishap="none"),
+            Step("restore", seed=1, mishap="none"),
+            Step("make_up", seed=1, mishap="none"),
+            EVERYBODY_VOTES,
+        ],
+        {"announce_among_directors", "killed", "restore", "make_up"},
+    ),
     "a roll call has paper ballots": (
         [
             found(seed=10, setting=OFFLINE_VOTES + COMMITTEES, mishap="none"),
@@ -54,7 +86,10 @@ STORIES = {
     ),
 }
 """The steps, and the kinds of event that they are kept for."""
-GATE = {"a board decides, a director is erased, and the ballots are deleted"}
+GATE = {
+    "a board decides, a director is erased, and the ballots are deleted",
+    "directors vote in secret, by weight",
+}
 
 
 def story_case(name):

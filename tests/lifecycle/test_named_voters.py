@@ -15,6 +15,7 @@ from quorate_office.elections import drafting
 from quorate_office.mail import Mailer
 from quorate_office.mail.automatic import has_waiting_mail, note_due_mail
 from quorate_office.roll.credentials import codes_in
+from support.pages.scriptless_officer import DeskPage
 
 pytestmark = pytest.mark.long
 
@@ -214,6 +215,38 @@ def test_reminder_scheduled_before_the_invitation_is_the_only_one(office):
     invite(office)
     assert days_to_reminders(office) == [1]
     assert has_waiting_mail(office.folder)
+
+
+@pytest.mark.extended
+def test_secret_draft_shows_its_voters_and_is_corrected_after_one_has_left(office):
+    office.run("roll", "add", "Eve Ebb", "--group=north", "--codes=letters.csv")
+    logins = ("Ben Bold", "Cyn Cole", "Dee Dunn", "Eve Ebb")
+    listed = ", ".join(f'{{ login = "{login}" }}' for login in logins)
+    ends = (office.world.now + timedelta(days=3)).isoformat()
+    head = f'name = "chair"\nkey_holder = "officer"\nends = {ends}\nvoters = [{listed}]\n'
+    file = office.folder / "chair.toml"
+    file.write_text(head + CHAIR)
+    messages = []
+    office.run("election", "draft", file, messages=messages)
+    assert "no e-mail address for Eve Ebb" in messages[0]
+    browser = office.installation.browser
+    summary = words_of(browser.get("/secret?file=chair.toml").text)
+    assert "4 members Ben Bold , Cyn Cole , Dee Dunn , Eve Ebb" in summary
+
+    office.run("roll", "remove", "Eve Ebb")
+    with pytest.raises(RefusedError, match=r"Eve Ebb.* is not on the member list"):
+        office.run("election", "announce", file, "--yes")
+    assert "is not on the member list" in browser.get("/secret?file=chair.toml").text
+    editor = browser.get("/sealed/edit?file=chair.toml").text
+    assert "is not on the member list" in editor
+    [form] = [form for form in DeskPage(editor).forms if form.action == "/draft/write"]
+    browser.post("/draft/write", data=form.filled({}) | {"do": "save"})
+
+    office.run("election", "announce", file, "--yes")
+    assert office.voters_of("chair") == ["Ben Bold", "Cyn Cole", "Dee Dunn"]
+    client = office.installation.client
+    assert client.get_sealed_election("chair").definition.groups == ()
+    assert "Bold" not in str(client.read_audit_log().actions)
 
 
 @pytest.mark.extended

@@ -11,6 +11,7 @@ from lifecycle import (
     test_absence,
     test_board,
     test_bylaws,
+    test_committees,
     test_disclosures,
     test_follow_ups,
     test_remarks,
@@ -97,7 +98,8 @@ def test_the_gate_takes_every_kind_of_step_and_mishap():
     assert set(" ".join(GATE.values()).split()) == KINDS - scripted
     written_steps = [*test_sign_in.STEPS, *test_absence.STEPS, *test_disclosures.BEGINNING]
     written_steps += test_board.STEPS
-    for steps, _ in (test_restores.STORIES | test_bylaws.STORIES).values():
+    stories_with_kinds = test_restores.STORIES | test_bylaws.STORIES | test_committees.STORIES
+    for steps, _ in stories_with_kinds.values():
         written_steps += steps
     stories = test_wrong_clock.STORIES | test_remarks.STORIES | test_follow_ups.STORIES
     for steps in stories.values():

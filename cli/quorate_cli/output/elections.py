@@ -71,8 +71,7 @@ def definition_lines(definition: Definition, voters: Sequence[str] = ()) -> Iter
     yield definition.title
     if definition.named_voters:
         yield f"  for      {_describe_named(definition)}: {len(voters):,}"
-        for voter in voters:
-            yield f"           {voter}"
+        yield from _voter_lines(voters)
     else:
         yield f"  for      {', '.join(definition.groups)}"
     yield f"  opens    {opens}"
@@ -80,6 +79,10 @@ def definition_lines(definition: Definition, voters: Sequence[str] = ()) -> Iter
     for rule in rule_lines(definition):
         yield f"  note     {rule}"
     yield from ballot_lines(definition)
+
+
+def _voter_lines(voters: Sequence[str]) -> list[str]:
+    return [f"           {voter}" for voter in voters]
 
 
 def _describe_named(definition: Definition) -> str:
@@ -236,12 +239,18 @@ def sealed_terms_lines(terms: SealedTerms) -> Iterator[str]:
         yield f"  page     {terms.page.hex()}"
 
 
-def sealed_definition_lines(definition: SealedDefinition, *, frozen: bool = True) -> Iterator[str]:
-    """Yield everything that trustees accept; with the fingerprint if it is `frozen`."""
+def sealed_definition_lines(
+    definition: SealedDefinition, *, frozen: bool = True, named: Sequence[str] = ()
+) -> Iterator[str]:
+    """Yield everything that trustees accept; with the fingerprint if it is `frozen`.
+
+    Only officers know the `named` voters.
+    """
     yield definition.title
     if frozen:
         yield f"  fingerprint  {format_fingerprint(definition.e)}"
-    yield f"  for      {', '.join(definition.groups)}"
+    yield f"  for      {', '.join(definition.groups) or 'named members'}"
+    yield from _voter_lines(named)
     if definition.opens_us:  # a meeting's vote opens when it is announced
         yield f"  opens    {format_time(from_microseconds(definition.opens_us))}"
     yield f"  ends     {format_time(from_microseconds(definition.ends_us))}"

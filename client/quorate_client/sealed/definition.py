@@ -158,7 +158,9 @@ def build_definition(
         weight_unit=plain.weight_unit,
     )
 
-    voters_by_weight = weights_in(voters, plain.groups)
+    # Named voters may be in any group, and `voters` counts nobody else.
+    groups = {group for group, _ in voters} if plain.named_voters else plain.groups
+    voters_by_weight = weights_in(voters, groups)
     definition = _add_weights(definition, written, terms, voters_by_weight)
     if plain.has_electorate(sealed=True):
         definition = _add_electorate(definition, plain, voters_by_weight.total(), facts.read_token)

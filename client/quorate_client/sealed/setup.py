@@ -96,7 +96,8 @@ class SealedAdminApi(AuditLogApi, RollApi, AdminApi):
 
         For a preview, give the numbers of `voters` by group and weight. The roll is then not read.
         An election with an electorate always needs them, and its `read_token` if it is for members
-        only. Afterwards replace the definition's `roll` by the electorate's head.
+        only. Afterwards replace the definition's `roll` by the electorate's head. If its voters are
+        named, count only those.
         """
         self._check_open()
         validation.answer_order(written.definition.questions)
@@ -131,6 +132,8 @@ class SealedAdminApi(AuditLogApi, RollApi, AdminApi):
         definition = build_definition(written, election_id, trustees, facts)
         # Fail now, before the trustees sign it.
         await self._check_format_for(definition.questions)
+        if definition.has_named_voters:
+            await self._check_format(DataFormat.V9)
         if definition.by_heads or has_electorate:
             await self._check_format(DataFormat.V6)
         return definition

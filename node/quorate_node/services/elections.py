@@ -74,10 +74,10 @@ def election_message(view: ElectionView, *, officer: bool = False) -> pb.Electio
     if view.box.definition or view.box.e:
         election.title = view.title
         election.sealed = view.box.e
+        election.named_voters = not election.groups
     if view.box.definition:
         election.definition_hash = sha256(view.box.definition).digest()
         terms = view.terms
-        election.named_voters = terms.named_voters
         election.is_decision = terms.is_decision
         election.roll_call = terms.roll_call
         election.close_when_all_voted = terms.close_when_all_voted

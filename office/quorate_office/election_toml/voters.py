@@ -4,6 +4,7 @@ Each of them implies an electorate with its own codes. The first two also imply 
 read the election. A file may state `codes` and `audience` otherwise.
 """
 
+from collections.abc import Iterable
 from dataclasses import replace
 from typing import Any, cast
 
@@ -17,11 +18,6 @@ MAX_NAMED_VOTERS = 1000
 _MAX_NAME_CHARS = 320
 """An e-mail address may be that long."""
 _ORDINARY_ONLY = {
-    "voters": Message(
-        "a secret ballot is for whole groups; choose an ordinary ballot, or move these members to "
-        "a group of their own, announce it with codes for this election alone, and move them back",
-        code="voters-sealed",
-    ),
     "roll_call": Message(
         "a secret ballot cannot be a roll call; choose one of them", code="roll-call-sealed"
     ),
@@ -32,16 +28,16 @@ _ORDINARY_ONLY = {
 }
 
 
-def _settings_in(table: Table) -> list[str]:
-    return [key for key in _ORDINARY_ONLY if table.get(key, False) is not False]
+def _settings_in(table: Table, keys: Iterable[str]) -> list[str]:
+    return [key for key in keys if table.get(key, False) is not False]
 
 
 def require_ordinary_ballot(table: Table) -> None:
-    """Raise ElectionFileError if a table has one of the settings, and is not stated to be ordinary.
+    """Raise ElectionFileError if a setting needs an ordinary ballot, and the table states none.
 
     It comes before the checks of a secret ballot, whose advice would lead to this refusal.
     """
-    settings = _settings_in(table)
+    settings = _settings_in(table, _ORDINARY_ONLY)
     if not settings or table.get("sealed") is False:
         return
     if table.get("sealed") is True or "trustees" in table or "key_holder" in table:
@@ -56,7 +52,7 @@ def require_ordinary_ballot(table: Table) -> None:
 
 def implied_fields(table: Table) -> Table:
     """Return the definition's fields that follow from the settings."""
-    settings = _settings_in(table)
+    settings = _settings_in(table, ("voters", *_ORDINARY_ONLY))
     if not settings:
         return {}
     fields: Table = {"codes": ELECTION_CODES}

@@ -26,10 +26,9 @@ from quorate_counting.definition import LASTING_CODES, Definition
 from quorate_counting.questions import attachments_of
 from quorate_office.code_count import begin_count
 from quorate_office.election_toml import Table, read_attachment, write_attachments
-from quorate_office.elections import named_voters
 from quorate_office.elections.refusals import EndPassedError, Refused
 from quorate_office.paper_tellers import register_paper
-from quorate_office.roll import intents
+from quorate_office.roll import intents, named_voters
 from quorate_office.roll.credentials import CodeList, codes_in
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.electorates import writing

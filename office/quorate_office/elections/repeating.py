@@ -26,7 +26,6 @@ from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
 from quorate_office.election_toml import format_election_file
 from quorate_office.elections import drafting, manage
-from quorate_office.elections.named_voters import require_election_voters
 from quorate_office.elections.runoff import sealed_terms
 from quorate_office.i18n import LANGUAGES
 from quorate_office.letters.wording import Wording
@@ -34,6 +33,7 @@ from quorate_office.mail.audience import require_restored
 from quorate_office.mail.compose import MAX_SUBJECT_CHARS
 from quorate_office.mail.queue import Kind, MailQueue
 from quorate_office.organisation.settings import Organisation
+from quorate_office.roll.named_voters import require_election_voters
 from quorate_office.sealed.election_files import file_for, load_setup
 from quorate_office.sealed.restored import REASON
 from quorate_proto.signing.confusables import MAX_NAME_BYTES
@@ -176,7 +176,8 @@ def _without_withdrawn(details: ElectionDetails, question: Question) -> Question
 def _save(client: Client, folder: Path, written: WrittenElection) -> None:
     name = written.name
     if written.sealed is not None:
-        table = parse_toml(format_election_file(name, written.definition, written.sealed))
+        text = format_election_file(name, written.definition, written.sealed, written.voters)
+        table = parse_toml(text)
         try:
             drafting.save_sealed(client, folder, written, table)
         except FileExistsError as error:

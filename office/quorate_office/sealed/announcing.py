@@ -331,7 +331,7 @@ def _describes(client: Client, frozen: Definition, written: WrittenElection) -> 
     # The definition keeps its version, even if the cluster has since enabled a newer format.
     facts = replace(facts, data_format=data_format_of(frozen.version))
     if frozen.codes:
-        group = written.definition.groups[0]
+        group = next(iter(written.definition.groups), "")  # named voters may be in any
         voters = {
             (group, weight_class.weight): weight_class.holders for weight_class in frozen.classes
         }
@@ -425,7 +425,7 @@ def _write_electorate(
     if any(freeze.election_id == draft.election_id for freeze in client.list_freezes()):
         raise _changed_after_freeze(setup)  # by a run that was killed, without an electorate
     with intents.changing(client, codes):
-        candidates = rules.candidates(client, codes)
+        candidates = _candidates(client, setup, written)
         make_secret(codes, draft.election_id)
         begin_count(client, codes, draft.election_id, rules.kind)
         definition = client.define_sealed(
@@ -442,11 +442,30 @@ def _write_electorate(
 
 def _rules(written: WrittenElection) -> writing.Rules:
     plain = written.definition
-    return writing.Rules(groups=plain.groups, kind=plain.codes or LASTING_CODES, is_sealed=True)
+    return writing.Rules(
+        groups=plain.groups,
+        kind=plain.codes or LASTING_CODES,
+        is_sealed=True,
+        is_named=plain.named_voters,
+    )
+
+
+def _candidates(
+    client: Client, setup: SetupFolder, written: WrittenElection
+) -> list[writing.Candidate]:
+    """Return everybody who gets an entry in the electorate now."""
+    rules = _rules(written)
+    if not rules.is_named:
+        return rules.candidates(client, setup.codes())
+    logins = {member.login_id for member in setups.named_members(client, setup, written)}
+    named = writing.candidates_among(client, setup.codes(), logins)
+    return [candidate for candidate in named if rules.takes(candidate.voter)]
 
 
 def _count(client: Client, setup: SetupFolder, written: WrittenElection) -> VoterCounts:
     """Count the voters for a preview. Election codes are for those off the signed roll too."""
+    if written.definition.named_voters:
+        return writing.count(_candidates(client, setup, written))
     if written.definition.codes == ELECTION_CODES:
         return Directory(client, setup.codes()).count_signed(unsigned_too=True)
     return count_voters(client, setup.file.parent)

@@ -13,6 +13,7 @@ Everything here raises LocalError, and what the client raises.
 """
 
 import shlex
+from collections import Counter
 from collections.abc import Sequence
 from contextlib import suppress
 from typing import NamedTuple
@@ -31,6 +32,8 @@ from quorate_client.errors import local_error
 from quorate_client.validation import from_microseconds
 from quorate_common.messages import Message
 from quorate_counting.pitfalls import find_pitfalls
+from quorate_office.roll import named_voters
+from quorate_office.roll.directory import Member
 from quorate_office.roll.electorates.secret import stored_ids
 from quorate_office.roll.electorates.writing import abandon, is_written
 from quorate_office.roll.shares.weighting import state_weighting
@@ -244,9 +247,19 @@ def is_taken(client: Client, name: str) -> bool:
     return True
 
 
+def named_members(client: Client, setup: SetupFolder, written: WrittenElection) -> list[Member]:
+    """Return the voters whom an election's file names, or none if it is for groups."""
+    if not written.definition.named_voters:
+        return []
+    return named_voters.resolve(client, setup.codes(), written.voters)
+
+
 def draft_warnings(client: Client, setup: SetupFolder, written: WrittenElection) -> list[Message]:
     """Return warnings about the rules of an election's file, which no node has seen yet."""
-    weights = count_weights(client, written.definition.groups, setup.file.parent)
+    if written.definition.named_voters:
+        weights = Counter(member.weight for member in named_members(client, setup, written))
+    else:
+        weights = count_weights(client, written.definition.groups, setup.file.parent)
     definition = state_weighting(written, weights).definition
     warnings = [
         Message(pitfall.text, pitfall.code, **pitfall.params)

@@ -15,6 +15,7 @@ Rule 5: in a meeting's vote, the entitled set (see `meetings.py`) says who may c
 says who is a member.
 Rule 6: if `codes` is empty, the cluster's roll says who may vote. Otherwise the election has an
 *electorate*: a signed list of voters of its own, or its meeting's. `roll` is then the head of that.
+Rule 7: `groups` is empty if officers have named the members of its own electorate one by one.
 """
 
 from base64 import b32decode, b32encode
@@ -192,7 +193,7 @@ class Definition:
         classes: the number of voters with each weight.
         cluster: the id that the cluster had when its signed roll began.
         complaints_s: the wait between publishing and confirming the outcome.
-        groups: the groups on the roll that may vote.
+        groups: the groups on the roll that may vote. See rule 7.
         late_roll: whether voters who are added after the freeze may vote.
         min_cast: a weight with fewer ballots than this is *small*.
         min_class: the fewest voters who may share a weight.
@@ -282,6 +283,8 @@ class Definition:
         has_write_ins = any(question.write_ins for question in self.questions)
         if needs_format_9(self.questions) or (has_write_ins and self.strict_review):
             return REVIEW_VERSION
+        if self.has_named_voters:
+            return REVIEW_VERSION
         if needs_format_8(self.questions):
             return BYLAWS_VERSION
         has_double_majority = any(question.heads_majority for question in self.questions)
@@ -309,6 +312,11 @@ class Definition:
         if not self.codes:
             return b""
         return self.meeting.entitled.meeting_id if self.meeting else self.election_id
+
+    @property
+    def has_named_voters(self) -> bool:
+        """Whether officers have named its voters, who may be in any group."""
+        return not self.groups
 
     @property
     def voter_groups(self) -> tuple[str, ...]:
@@ -588,7 +596,7 @@ def _read_encryption_key(fields: FieldReader, name: str) -> bytes:
 
 def _read_groups(fields: FieldReader) -> tuple[str, ...]:
     groups: list[str] = []
-    for group in fields.array("groups", 1, MAX_GROUPS):
+    for group in fields.array("groups", 0, MAX_GROUPS):
         if not isinstance(group, str) or not 0 < len(group.encode()) <= MAX_NAME_BYTES:
             raise fields.error("groups", f"must be names of 1 to {MAX_NAME_BYTES} bytes")
         groups.append(group)
@@ -640,6 +648,8 @@ def _find_padding_inconsistencies(definition: Definition) -> Iterator[tuple[str,
 
 def _find_electorate_inconsistencies(definition: Definition) -> Iterator[tuple[str, str]]:
     """Yield the fields that contradict having an electorate, or having none (rule 6)."""
+    if definition.has_named_voters and (definition.meeting or not definition.codes):
+        yield "groups", "may be empty only with an electorate, outside a meeting"
     if not definition.codes:
         if definition.meeting and definition.meeting.entitled.guests:
             yield "meeting", "has guests, and no electorate"

@@ -72,6 +72,7 @@ SCRIPTED = (
     corrections.add_remarks,
     disclosures.host_desk,
     disclosures.take_code,
+    elections.announce_among_directors,
     meetings.amend_motion,
     runoffs.hold_runoff,
     sign_in.offer_sign_in,

@@ -127,6 +127,20 @@ def announce(world, choose):
         begin_voting(world, choose, election)
 
 
+def announce_among_directors(world, choose):
+    """Try to announce a secret ballot for some named members, and begin its voting."""
+    club = world.club
+    directors = choose.shuffled("directors", club.members)[:7]
+    kind = choose.pick("kind", ["secret", "trustees"])
+    weighted = club.has_weights(GROUPS) and choose.chance("weighted")
+    ends = evening_of(world.now + timedelta(days=7))
+    election = draft(world, choose, kind, groups=(), weighted=weighted, ends=ends, is_named=True)
+    election.fixed = personal_ballots(directors, GROUPS)
+    world.log(describe(election))
+    if world.attempt(world.officer.announce, election, allowed=election.can_open):
+        begin_voting(world, choose, election)
+
+
 def announce_plain(world, choose, **terms):
     """Announce and invite to an ordinary election of candidates, in which nobody votes yet."""
     club = world.club

@@ -104,7 +104,8 @@ class Beginning:
         unit = d.get("weight_unit", "0.1")
         must(re.fullmatch(r"0\.0{0,8}1|1/[1-9][0-9]{0,8}", unit) and unit != "1/1", "weight_unit")
         version = 4 if newest else 3 if new else 1 + ("other_cas" in d)
-        must(d["version"] in (newer_versions(d["questions"]) or [version]), "another version")
+        newer = newer_versions(d["questions"]) if d["groups"] else [6]
+        must(d["version"] in (newer or [version]), "another version")
         for question in d["questions"]:
             answers.check_limits(question)
         must(sum(map(answers.write_in_fields, d["questions"])) <= 100, "too many write-in fields")
@@ -122,7 +123,8 @@ class Beginning:
         weights = [each["weight"] for each in d["classes"]]
         must(weights and weights == sorted(set(weights)), "classes")
         must(all(each["holders"] >= d["min_class"] for each in d["classes"]), "min_class")
-        must(d["groups"] and d["groups"] == sorted(set(d["groups"])), "groups")
+        must(d["groups"] == sorted(set(d["groups"])), "groups")
+        must(d["groups"] or ("codes" in d and "meeting" not in d), "no groups")
         must(1 <= self.n <= 7 and self.nodes and d["title"], "trustees, nodes, title")
         for people in (d["auditors"], d["nodes"], d["trustees"]):
             must(len({each["name"] for each in people}) == len(people), "names")

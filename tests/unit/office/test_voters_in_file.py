@@ -39,6 +39,14 @@ def test_each_setting_implies_an_electorate_with_its_own_codes(settings, audienc
     assert definition.audience == audience
 
 
+def test_secret_ballot_may_name_its_voters():
+    written = parse_election_table(SECRET | VOTERS)
+    assert written.sealed.key_holder
+    assert written.definition.groups == ()
+    assert written.definition.codes == "election"
+    assert written.definition.audience == "members"
+
+
 def test_settings_that_are_false_imply_nothing():
     settings = {"roll_call": False, "close_when_all_voted": False}
     plain = parse_election_table(ORDINARY | GROUPS)
@@ -82,9 +90,8 @@ def test_quorum_of_named_voters_is_judged_only_when_they_are_known():
         (ORDINARY | {"voters": [" "]}, ("voters", 0), "a member's name"),
         (ORDINARY | {"voters": ["A"] * (MAX_NAMED_VOTERS + 1)}, ("voters",), "1000 are allowed"),
         (ORDINARY | VOTERS | GROUPS, ("voters",), "cannot be used with groups"),
-        (SECRET | VOTERS, ("voters",), "a group of their own"),
-        (ORDINARY | VOTERS | {"sealed": True}, ("voters",), "a group of their own"),
-        (BOAT | VOTERS, ("sealed",), "is missing. Write sealed = false"),
+        (SECRET | VOTERS | {"roll_call": True}, ("roll_call",), "cannot be a roll call"),
+        (BOAT | VOTERS | {"roll_call": True}, ("sealed",), "is missing. Write sealed = false"),
         (SECRET | GROUPS | {"roll_call": True}, ("roll_call",), "cannot be a roll call"),
         (
             SECRET | GROUPS | {"close_when_all_voted": True},

@@ -46,8 +46,8 @@ from quorate_counting.publishing.rule_wording import describe_withdrawal
 from quorate_office.capacity import capacity_warnings
 from quorate_office.election_toml import read_election_file
 from quorate_office.elections import decisions, drafting
-from quorate_office.elections.named_voters import resolve
 from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.named_voters import resolve
 from quorate_proto.signing.encoding import to_base64
 
 QuestionOption = Annotated[

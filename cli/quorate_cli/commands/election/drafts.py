@@ -47,9 +47,10 @@ from quorate_counting.definition import ELECTION_CODES, Definition
 from quorate_office.capacity import capacity_warnings
 from quorate_office.election_toml import example as written_example
 from quorate_office.election_toml import format_election_file, read_draft_file, read_election_file
-from quorate_office.elections import drafting, named_voters
+from quorate_office.elections import drafting
 from quorate_office.elections.drafting import definition_of, draft_or_empty
 from quorate_office.elections.refusals import EndPassedError
+from quorate_office.roll import named_voters
 from quorate_office.roll.credentials import CodeList, codes_in
 from quorate_office.roll.directory import Member
 from quorate_office.sealed.setup_folder import SetupFolder

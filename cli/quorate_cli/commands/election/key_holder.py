@@ -10,7 +10,7 @@ from typing import Annotated
 
 import typer
 
-from quorate_cli.commands.election.sealed_setup import relay_files
+from quorate_cli.commands.election.sealed_setup import describe_named_voters, relay_files
 from quorate_cli.options import prompts
 from quorate_cli.options.actions import interrupt_hint, require_done
 from quorate_cli.options.codes import warn_if_empty
@@ -130,7 +130,8 @@ def _show_and_confirm(  # noqa: PLR0913 - all that the officer must see
     yes: bool,
 ) -> None:
     is_held = bool(definition.key_holder)
-    lines = sealed_definition_lines(definition, frozen=not is_held)
+    named = describe_named_voters(client, setup)
+    lines = sealed_definition_lines(definition, frozen=not is_held, named=named)
     console.print_preview(*lines, as_json=settings.json)
     console.warn(*warnings, *setup_warnings(client, setup))
     if is_held and definition.codes == ELECTION_CODES:

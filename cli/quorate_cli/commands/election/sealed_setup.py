@@ -23,6 +23,7 @@ from quorate_cli.output import console
 from quorate_cli.output.console import command_line
 from quorate_cli.output.elections import (
     definition_lines,
+    describe_named_voter,
     sealed_definition_lines,
     sealed_terms_lines,
 )
@@ -63,6 +64,15 @@ def relay_files(settings: Settings, file: Path, *, mail: bool = False) -> bool:
     return True
 
 
+def describe_named_voters(client: Client, setup: SetupFolder) -> list[str]:
+    """Return the voters whom a sealed election's file names, until its electorate is written."""
+    if setup.definition() is not None:
+        return []
+    written, _ = setup.election()
+    members = setups.named_members(client, setup, written)
+    return [describe_named_voter(member.display_name, member.login_id) for member in members]
+
+
 def draft_sealed(settings: Settings, client: Client, file: Path, written: WrittenElection) -> None:
     """Write the draft that trustees need to make their keys. Nothing is sent."""
     setup = setup_of(file, None)
@@ -71,7 +81,7 @@ def draft_sealed(settings: Settings, client: Client, file: Path, written: Writte
     warnings = (*drafted.act.warnings, *setup_warnings(client, setup))
     _, terms = setup.election()
     console.print_preview(
-        *definition_lines(written.definition),
+        *definition_lines(written.definition, describe_named_voters(client, setup)),
         "",
         *sealed_terms_lines(terms),
         as_json=settings.json,
@@ -114,7 +124,8 @@ def freeze(
         review = announcing.review_freeze(client, setup)
         if not review.is_done:
             preview = review.definition
-            lines = sealed_definition_lines(preview, frozen=False)
+            named = describe_named_voters(client, setup)
+            lines = sealed_definition_lines(preview, frozen=False, named=named)
             console.print_preview(*lines, as_json=settings.json)
             print_warnings([*review.warnings, *setup_warnings(client, setup, preview)])
             if preview.codes == ELECTION_CODES:

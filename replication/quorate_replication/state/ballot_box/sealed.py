@@ -326,6 +326,7 @@ class SealedBox:
             officers_see_voters=terms.officers_see_voters,
             paper_s=terms.paper_s,
             weight_unit=terms.weight_unit,
+            named_voters=terms.has_named_voters,
         )
 
     def pack_choice(self, choice: str) -> Sequence[bytes]:

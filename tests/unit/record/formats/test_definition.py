@@ -37,6 +37,12 @@ def test_valid_definition_reads_back(definition: Definition) -> None:
     assert Definition.read(definition.written) == definition
 
 
+def test_named_voters_leave_the_groups_empty_in_version_6():
+    named = Definition.read(replace(ELECTORATE, groups=()).written)
+    assert named.has_named_voters
+    assert named.version == 6
+
+
 @pytest.mark.parametrize(
     ("definition", "changes", "problem"),
     [
@@ -44,6 +50,8 @@ def test_valid_definition_reads_back(definition: Definition) -> None:
         (PLAIN, {"classes": ONE_CLASS * 2}, "classes: must ascend by weight"),
         (PLAIN, {"min_class": 3}, "classes: a weight has fewer than 3 holders"),
         (PLAIN, {"groups": ("b", "a")}, "groups: must ascend"),
+        (PLAIN, {"groups": ()}, "groups: may be empty only with an electorate"),
+        (MEETING, {"groups": (), "codes": "election"}, "groups: may be empty only with an"),
         (PLAIN, {"groups": ("",)}, "groups: must be names of 1 to 256 bytes"),
         (PLAIN, {"groups": ("a" * 257,)}, "groups: must be names of 1 to 256 bytes"),
         (PLAIN, {"groups": (1,)}, "groups: must be names of 1 to 256 bytes"),

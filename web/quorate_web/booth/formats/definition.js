@@ -46,7 +46,7 @@ const required = {
   complaints: integer(),
   election: data(16),
   ends: integer(1),
-  groups: list(name, 1, 200),
+  groups: list(name, 0, 200),
   min_cast: integer(1),
   min_class: integer(1),
   nodes: list(object({ name, receipt_key: signingKey }), 1, 25),
@@ -121,6 +121,9 @@ export async function readDefinition(written) {
   if (read.codes && !read.meeting && !needsWeights(read.questions) && read.classes.some((of) => of.weight > 1)) {
     throw fieldError("definition.classes", "must have only the weight 1: no question uses weights");
   }
+  if (read.groups.length === 0 && (read.meeting || !read.codes)) {
+    throw fieldError("definition.groups", "may be empty only with an electorate, outside a meeting");
+  }
   if (read.meeting && read.latecomers) throw fieldError("definition.latecomers", "must be 0 in a meeting");
   if (read.meeting?.entitled.guests && !read.codes) throw fieldError("definition.meeting", "has guests, and no electorate");
   checkMeetingVote(read);
@@ -136,10 +139,10 @@ export async function readDefinition(written) {
 }
 
 /** Return the oldest version that can express a definition. @param {ReturnType<typeof fields>} read */
-function versionOf({ by_heads, close_by_hand, codes, description, key_holder, meeting, other_cas, questions, small, version, weight_unit }) {
+function versionOf({ by_heads, close_by_hand, codes, description, groups, key_holder, meeting, other_cas, questions, small, version, weight_unit }) {
   // Any election with write-ins may have version 6, for its rules of the review.
   if (version === 6 && questions.some((each) => each.write_ins)) return 6;
-  if (questions.some(needsVersion6)) return 6;
+  if (groups.length === 0 || questions.some(needsVersion6)) return 6;
   if (questions.some(needsVersion5)) return 5;
   if (weight_unit || questions.some((each) => each.heads_majority)) return 4;
   if (codes || by_heads || (meeting && small === "accept")) return 4;

@@ -15,13 +15,14 @@ from urllib.parse import urlencode
 
 from starlette.responses import Response
 
-from quorate_client import ActionOutcome, LocalError, QuorateError, WrittenElection
+from quorate_client import ActionOutcome, LocalError, LoginId, QuorateError, WrittenElection
 from quorate_common.data_format import DataFormat
 from quorate_office.election_toml import USUAL_PAPER_DAYS, Table, write_attachments
-from quorate_office.elections import drafting, named_voters
+from quorate_office.elections import drafting
 from quorate_office.elections.refusals import EndPassedError, Refused
 from quorate_office.elections.runoff import questions_to_repeat, sealed_terms
 from quorate_office.elections.usual_groups import usual_groups
+from quorate_office.roll import named_voters
 from quorate_office.roll.shares.units import UnitError
 from quorate_office.sealed.election_files import load_setup
 from quorate_proto.signing.encoding import to_base64
@@ -29,7 +30,12 @@ from quorate_proto.v1.election_pb2 import Election
 from quorate_web.desk.elections import voter_choice
 from quorate_web.desk.elections.attachments import long_statements, take_photos
 from quorate_web.desk.elections.ballot_preview import BallotPreview, preview_ballot
-from quorate_web.desk.elections.drafts import count_groups, read_draft_voters, read_seen_hash
+from quorate_web.desk.elections.drafts import (
+    count_groups,
+    read_draft_voters,
+    read_file_voters,
+    read_seen_hash,
+)
 from quorate_web.desk.elections.election_form import (
     METHOD_FIELDS,
     METHOD_NAMES,
@@ -209,7 +215,7 @@ async def edit(ctx: DeskContext) -> Response:
 async def edit_sealed(ctx: DeskContext) -> Response:
     """Show a sealed election's file as a form."""
     file = ctx.query("file")
-    _, written = load_setup(ctx.desk.folder, file)
+    setup, written = load_setup(ctx.desk.folder, file)
     # The form names the attachments by hash.
     await asyncio.to_thread(write_attachments, ctx.desk.folder, written.attachments)
     statements = await long_statements(ctx, written.definition)
@@ -217,7 +223,17 @@ async def edit_sealed(ctx: DeskContext) -> Response:
     if written.ignores_weights:
         filled["weighted"] = ["no"]
     filled["file"] = [file]
-    return await _show_form(ctx, asking_for_meanings(filled, written))
+    form = asking_for_meanings(filled, written)
+    if not written.definition.named_voters:
+        return await _show_form(ctx, form)
+
+    members, error = await read_file_voters(ctx, setup, written)
+    logins = [member.login_id for member in members]
+    errors = list[FieldError]()
+    if error:  # the form offers those who are still members
+        logins = [voter.login for voter in written.voters if isinstance(voter, LoginId)]
+        errors.append(FieldError("voters", describe_error(error)))
+    return await _show_form(ctx, await _with_voters(ctx, logins, form), errors=errors)
 
 
 @desk_page

@@ -10,13 +10,16 @@ from urllib.parse import urlencode
 
 from starlette.responses import Response
 
-from quorate_client import ActionResult, Client, LocalError
+from quorate_client import ActionResult, Client, LocalError, WrittenElection
 from quorate_common.sample_members import is_practice
 from quorate_counting.definition import Definition
 from quorate_office.capacity import capacity_warnings
-from quorate_office.elections import drafting, named_voters
+from quorate_office.elections import drafting
+from quorate_office.roll import named_voters
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.electorates.writing import Progress
+from quorate_office.sealed.setup_folder import SetupFolder
+from quorate_office.sealed.setups import named_members
 from quorate_proto.signing.encoding import from_base64, to_base64
 from quorate_proto.v1.office_pb2 import Draft
 from quorate_web.desk.elections import progress
@@ -129,6 +132,16 @@ async def read_draft_voters(ctx: DeskContext, name: str) -> list[Member]:
     return await ctx.desk.run(
         lambda client: named_voters.draft_voters(client, ctx.desk.codes(), name)
     )
+
+
+async def read_file_voters(
+    ctx: DeskContext, setup: SetupFolder, written: WrittenElection
+) -> tuple[list[Member], LocalError | None]:
+    """Return the members whom a sealed election's file names, or the error about one of them."""
+    try:
+        return await ctx.desk.run(lambda client: named_members(client, setup, written)), None
+    except LocalError as error:
+        return [], error
 
 
 def groups_left_out(group_sizes: Mapping[str, int], definition: Definition) -> dict[str, int]:

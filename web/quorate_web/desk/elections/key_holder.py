@@ -25,6 +25,7 @@ from quorate_client import (
 from quorate_common.messages import message_of
 from quorate_counting.definition import Definition
 from quorate_office.capacity import setup_warnings
+from quorate_office.roll.directory import Member
 from quorate_office.roll.electorates.writing import Progress
 from quorate_office.sealed import announcing, key_holder, setups
 from quorate_office.sealed.election_files import load_setup
@@ -33,7 +34,7 @@ from quorate_office.sealed.passphrase import suggest_passphrase
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_record.trustees.keystore import KeyFile
 from quorate_web.desk.elections import progress, sealed
-from quorate_web.desk.elections.drafts import count_groups, groups_left_out
+from quorate_web.desk.elections.drafts import count_groups, groups_left_out, read_file_voters
 from quorate_web.desk.elections.election_page import show_error
 from quorate_web.desk.elections.key_backup import (
     RIGHT_PASSPHRASE,
@@ -70,6 +71,7 @@ class SecretDraftPage(Page):
     """The size of each group that may not vote."""
     rules: StatedRules
     voters: int | None
+    named: Sequence[Member]
     warnings: Sequence[Text]
     preflight: Card | None
     problem: Text | None
@@ -143,12 +145,14 @@ async def _show_draft(
         summary_id = f"{review.seen}-{voters}-{len(review.warnings)}"
         warnings = [error_text(warning) for warning in review.warnings]
     groups = written.definition.groups
+    named, _ = await read_file_voters(ctx, setup, written)  # an error is the review's problem too
     page = SecretDraftPage(
         file=file,
         definition=written.definition,
         terms=written.sealed,
         rules=stated_rules(ctx, written.definition, voters),
         voters=voters,
+        named=named,
         left_out=groups_left_out(await count_groups(ctx), written.definition),
         warnings=warnings,
         preflight=await check_before_opening(ctx, groups, _draft_url(file), is_secret=True),

@@ -21,6 +21,7 @@ from quorate_client.files.io import read_file
 from quorate_office.capacity import setup_warnings
 from quorate_office.relay.officer import Progress as TrusteesProgress
 from quorate_office.relay.officer import TrusteeRelay
+from quorate_office.roll.directory import Member
 from quorate_office.roll.electorates.writing import Progress
 from quorate_office.sealed import announcing, setups
 from quorate_office.sealed.election_files import (
@@ -31,7 +32,7 @@ from quorate_office.sealed.setup_folder import SetupFolder, Step, setup_status
 from quorate_record.formats.definition import Definition
 from quorate_record.trustees.files import MAX_BYTES
 from quorate_web.desk.elections import progress
-from quorate_web.desk.elections.drafts import count_groups, groups_left_out
+from quorate_web.desk.elections.drafts import count_groups, groups_left_out, read_file_voters
 from quorate_web.desk.elections.relay_state import progress_of, trustee_page_hash
 from quorate_web.desk.elections.stated_rules import StatedRules, stated_rules
 from quorate_web.desk.fields import FieldError
@@ -98,6 +99,7 @@ class SetupPage(Page):
     """The definition that trustees sign. None until their keys are there."""
     seen: str
     """The hash of the election's file as this page shows it."""
+    named: Sequence[Member]
     left_out: Mapping[str, int]
     """The size of each group that may not vote."""
     rules: StatedRules
@@ -146,6 +148,10 @@ async def show_setup(
     if await ctx.desk.run(lambda client: setups.is_announced(client, setup.definition())):
         return redirect("/election", name=setups.require_definition(setup).title)
 
+    named, voter_error = await read_file_voters(ctx, setup, written)
+    if voter_error and setup.definition() is None:
+        return redirect("/sealed/edit", file=file)  # the form shows the error
+
     overview = await ctx.desk.run(lambda client: announcing.overview(client, setup))
     limits = await ctx.desk.run(lambda client: setup_warnings(client, setup, overview.definition))
     step = overview.step
@@ -168,6 +174,7 @@ async def show_setup(
         written=written,
         definition=overview.definition,
         seen=overview.seen,
+        named=named,
         left_out=groups_left_out(await count_groups(ctx), written.definition),
         rules=stated_rules(ctx, written.definition, None),
         warnings=[error_text(warning) for warning in (*overview.warnings, *limits)],

@@ -70,6 +70,7 @@ export const EN = {
   "summary.paper": "Officers may mark voters for a paper ballot, and tellers may type in the papers. Time for that after the end: {time}. You will see the numbers before you open.",
   "summary.voters": "Voters",
   "summary.count": "{count} in all. Groups: {groups}.",
+  "summary.named": "{count} in all, whom the officers have named.",
   "summary.weight": "{holders} with a weight of {weight}.",
   "date-pattern": "EEEE, d MMMM yyyy",
   "midnight": "{date} (start of day)",

@@ -26,7 +26,7 @@ function rules(definition) {
       definition.paper && say("summary.paper", { time: duration(definition.paper) }),
     ],
     voters: [
-      say("summary.count", { count, groups: definition.groups }),
+      definition.groups.length > 0 ? say("summary.count", { count, groups: definition.groups }) : say("summary.named", { count }),
       ...(isWeighted ? classes.map(({ holders, weight }) => say("summary.weight", { holders, weight: share(weight) })) : []),
       definition.codes ? say("summary.latecomers", { count: definition.latecomers ?? 0 }) : say(late, { count: definition.reissues }),
       definition.officers_see_voters && say("summary.officers-see"),

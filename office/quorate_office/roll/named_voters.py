@@ -1,9 +1,11 @@
 """The voters of an election that names members instead of groups.
 
 Names never enter a definition or the audit log. Until the announcement, the officers' store keeps a
-draft's voters by login id. From then on, the election's electorate is the only list.
+draft's voters by login id. From then on, the election's electorate is the only list. A member who
+is removed or erased meanwhile leaves the draft.
 
-A member who is removed or erased meanwhile leaves the draft.
+A sealed election has no draft on the nodes. Its file names the voters, and `resolve` refuses it
+while one of them is no member.
 """
 
 from collections.abc import Collection, Sequence
@@ -15,7 +17,7 @@ from quorate_office.election_toml.formatting import format_voter
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.store.locks import retrying
-from quorate_proto.signing.confusables import name_key
+from quorate_proto.signing.folding import fold
 
 _MAX_SUGGESTED = 3
 
@@ -95,7 +97,7 @@ def _unknown(directory: Directory, text: str) -> LocalError:
 
 
 def _by_name(members: Collection[Member]) -> list[Member]:
-    return sorted(members, key=lambda member: (name_key(member.display_name), member.login_id))
+    return sorted(members, key=lambda member: (fold(member.display_name), member.login_id))
 
 
 def keep(codes: CodeList, draft: str, members: Collection[Member]) -> bool:
