@@ -194,7 +194,7 @@ def test_the_minutes_say_who_ran_the_meeting_and_how_each_vote_was_taken(owners)
         "Rejected: 700 yes, 300 no by shares; 5 yes, 6 no by heads. The majority by heads",
         "1 ballot was on paper. 1 voter was marked for paper, but their paper is missing.",
         (
-            "Yes: Ada Abel (125.5 shares), Ben Bold (74.5 shares), Cyn Cole (100 shares), "
+            "Yes: Ada Abel (125.50 shares), Ben Bold (74.50 shares), Cyn Cole (100 shares), "
             "Dan Dunn (50 shares), Jon Judd (300 shares, represented by Gus Lawyer) "
             "No: Eva East (50 shares), Fay Ford (60 shares), "
             "Kim Kerr (100 shares, represented by Ben Bold) Abstain: Gil Gray (40 shares) "
