@@ -225,6 +225,21 @@ def write_ins(club: Club) -> None:
     save(page, "desk-write-ins", HEADER, _card("question-1"))
 
 
+def decision(club: Club) -> None:
+    """A board is named, and asked for a decision."""
+    club.import_members()
+    desk = club.desk
+    page = desk.open("/roll/sets")
+    _fill(page, {"name": "Board"})
+    desk.press("form[action='/roll/set/create'] button")
+    for director in BY_MAIL[:7]:
+        page.check(f"[name=member][value='{director}']")
+    desk.press("form[action='/roll/set/add'] button")
+    desk.open("/decision/new")
+    _fill(page, {"wording": "We buy a second-hand dinghy for at most 2,000 euros."})
+    save(page, "desk-decision", HEADER, ".measure")
+
+
 def trustees(club: Club) -> None:
     """Three trustees are invited, and the first makes a key."""
     club.import_members()
@@ -328,6 +343,6 @@ SCENES: Mapping[str, Callable[[Club], None]] = {
     scene.__name__.replace("_", "-"): scene
     for scene in (
         *(first_steps, secret_ballot, ordinary_ballot, paper, write_ins),
-        *(trustees, meeting, hosted, restored),
+        *(decision, trustees, meeting, hosted, restored),
     )
 }
