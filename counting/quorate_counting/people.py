@@ -23,8 +23,6 @@ _NUMBER_BEFORE_NAME = re.compile(r"^\d+[.)] (?=\D+ \D+$)")
 """The number in "1. Ann Lee", but not that in "14. März"."""
 _ASKS_WHO = Words(r"(?:^|[.:?] )¿?<questions.who>\b")
 """A sentence that begins with a word such as "Who", from `questions.who` in `vocabulary/`."""
-_WHOLE_QUESTION = re.compile(r"\w [^:?]*\w[^:?]*\?\s*$")
-"""A question of several words, such as "Where to?", and not an office such as "Chair?"."""
 
 
 def elects_people(question: Question) -> bool:
@@ -40,7 +38,7 @@ def suggests_people(question: Question) -> bool:
         return True
     names = [question.choices[choice] for choice in question.candidates]
     things = [name for name in names if _looks_like_thing(name)]
-    if _WHOLE_QUESTION.search(question.text):  # as in "Where shall we meet?": Berlin or Paris
+    if _is_whole_question(question.text):  # as in "Where shall we meet?": Berlin or Paris
         things += [name for name in names if name not in things and len(name.split()) == 1]
     if 2 * len(things) <= len(names):
         return True
@@ -67,6 +65,16 @@ def worded_like(first: Question, runoff: Question) -> Question:
     if "elects_people" not in runoff.counting_method.options:
         return runoff
     return without_needless_statement(replace(runoff, elects_people=elects_people(first)))
+
+
+def _is_whole_question(text: str) -> bool:
+    """Return whether a text ends in a question of several words, and not one such as "Chair?"."""
+    before_mark, mark, after_mark = text.rpartition("?")
+    if not mark or after_mark.strip():
+        return False
+    last_clause = re.split("[:?]", before_mark)[-1]
+    words = [word for word in last_clause.split() if any(map(str.isalnum, word))]
+    return len(words) > 1
 
 
 def _looks_like_thing(name: str) -> bool:

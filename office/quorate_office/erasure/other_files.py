@@ -31,7 +31,7 @@ _PACKED = frozenset({".pdf", ".doc", ".docx", ".odt", ".zip", ".gz", ".tgz", ".7
 _DATABASES = {name + end for name in (STORE_FILE, QUEUE_FILE) for end in ("", "-wal", "-shm")}
 _SQLITE = b"SQLite format 3"
 _UTF_16 = (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
-_ESCAPE = re.compile(r"\\+(?:u(?P<code>[0-9a-fA-F]{4})|[nrt])")
+_ESCAPE = re.compile(r"(?<!\\)\\+(?:u(?P<code>[0-9a-fA-F]{4})|[nrt])")
 """An escape of JSON or TOML. It has more backslashes in a document that is inside another."""
 
 
