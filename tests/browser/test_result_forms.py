@@ -96,7 +96,7 @@ def page(request, chromium, publication):
         page.set_content(write_page(publication).decode())
     else:
         given = {"publication": publication, "questions": sections(publication, name=isolated)}
-        given |= {"election": None, "election_hash": "", "restored": None}
+        given |= {"election": None, "election_hash": "", "restored": None, "remarks": []}
         given |= {"session": None, "is_form": False, "path": "/result", "asked_for": {}}
         page.set_content(Renderer(Settings(cluster=BOOTH)).render("result.html", "en", given))
         page.add_style_tag(path=BOOTH / "style.css")

@@ -252,8 +252,10 @@ def test_a_cast_without_a_response_is_definite_only_if_nothing_can_have_been_app
         cluster.everywhere(*[Fault.MAYBE] * 99)
         with pytest.raises(Unknown):
             client.cast_sealed(file, repeated=False)
-        for node in cluster.nodes:
-            node.die()
+    for node in cluster.nodes:
+        node.die()
+    # A client that is still connected may send before it learns that the nodes are dead.
+    with client_of(cluster, 0.6) as client:
         with pytest.raises(NotDone):
             client.cast_sealed(file, repeated=False)
         with pytest.raises(Unknown):  # an earlier command may have done it
