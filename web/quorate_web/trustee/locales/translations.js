@@ -72,7 +72,7 @@ export const TRANSLATIONS = {
   "summary.paper": "Die Wahlleitung darf Papierstimmzettel vermerken, und Stimmzähler dürfen sie erfassen. Zeit dafür nach dem Ende: {time}. Sie sehen die Zahlen, bevor Sie öffnen.",
   "summary.voters": "Wahlberechtigte",
   "summary.count": "Insgesamt {count}. Gruppen: {groups}.",
-  "summary.named": "{count} in all, whom the officers have named.",
+  "summary.named": "Insgesamt {count}, von der Wahlleitung namentlich bestimmt.",
   "summary.weight": "{holders} mit Stimmgewicht {weight}.",
   "date-pattern": "EEEE, d. MMMM yyyy",
   "midnight": "{date} (Beginn des Tages)",
