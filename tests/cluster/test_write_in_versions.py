@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
-from quorate_client import Client, SealedStage, VoterKey
+from quorate_client import Client, SealedStage, Unsupported, VoterKey
 from quorate_client.sync import download_record
 from quorate_common.data_format import DataFormat
 from quorate_record.audit.audit import audit
@@ -96,7 +96,12 @@ def test_election_keeps_the_rules_of_the_format_in_which_it_was_announced(cluste
         announce_newer = ("election", "announce", write("newer", NEWER), "--yes")
         refusal = officer.type(*announce_newer, exit_code=4)
         assert "without a listed candidate need data format 9" in refusal
+        named = Path(write("named", USUAL))
+        named.write_text(named.read_text().replace('groups = ["staff"]', f"voters = {NAMES}"))
+        assert "format 9" in officer.type("election", "announce", str(named), "--yes", exit_code=4)
         officer.type("election", "announce", write("usual", USUAL), "--yes")
+        with pytest.raises(Unsupported):  # which the desk tells from an outage
+            client.add_remark("usual", "Too early")
         vote_and_open(client, officer, "usual", voters, ["Zoe"])
 
         officer.type("upgrade", "release", str(cluster.folder))

@@ -23,7 +23,7 @@ from quorate_client import validation
 from quorate_client.acting import acting_officer
 from quorate_client.api.base import A, Listing, O
 from quorate_client.api.status import StatusApi
-from quorate_client.errors import InvalidRequest, NotDone, NotFound, Unknown
+from quorate_client.errors import InvalidRequest, NotDone, NotFound, Unknown, Unsupported
 from quorate_client.keys import OfficerKey, load_former_key, load_officer_key
 from quorate_client.models import (
     ActionOutcome,
@@ -548,7 +548,7 @@ class AdminApi(StatusApi):
             raise
 
     async def _check_format_for(self, questions: Sequence[Question]) -> None:
-        """Raise NotDone if the questions need data format 8 or 9, and the cluster lacks it."""
+        """Raise Unsupported if the questions need data format 8 or 9, and the cluster lacks it."""
         if any(question.elects_people is not None for question in questions):
             await self._check_format(DataFormat.V9, ELECTS_PEOPLE_NEEDS_FORMAT_9)
         elif needs_format_9(questions):
@@ -557,13 +557,13 @@ class AdminApi(StatusApi):
             await self._check_format(DataFormat.V8)
 
     async def _check_format(self, needed: DataFormat, advice: str = "") -> None:
-        """Raise NotDone if the cluster still writes an older data format."""
+        """Raise Unsupported if the cluster still writes an older data format."""
         try:
             status = await self.cluster_status()
         except NotDone:
             return  # the node's own refusal stands
         if all(node.format < needed for node in status.nodes):
-            raise NotDone(advice or upgrade_advice(needed))
+            raise Unsupported(advice or upgrade_advice(needed))
 
     async def _send_as_registrar(
         self, call: Call, method: Method[D, A], request: D, outcome_type: type[O]

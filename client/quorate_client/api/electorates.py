@@ -6,7 +6,6 @@ from quorate_client import validation
 from quorate_client.api.admin import AdminApi
 from quorate_client.api.base import Listing
 from quorate_client.api.roll import RollApi
-from quorate_client.errors import InvalidRequest
 from quorate_client.models import ActionResult
 from quorate_client.validation import MAX_PAGE_SIZE
 from quorate_common.data_format import DataFormat
@@ -91,11 +90,8 @@ class ElectorateApi(RollApi, AdminApi):
         The count stays as it is. The result of a secret ballot must be confirmed first.
         """
         fields = {"name": election, "text": validation.text(text, "text")}
-        try:
-            return await self.submit_action("remark", fields, act_id=act_id)
-        except InvalidRequest:  # also the answer of a node that is too old for the action
-            await self._check_format(DataFormat.V9)
-            raise
+        await self._check_format(DataFormat.V9)
+        return await self.submit_action("remark", fields, act_id=act_id)
 
     async def record_dispute(
         self, election: str, number: int, *, act_id: bytes | None = None

@@ -18,7 +18,7 @@ from typing import NamedTuple
 from quorate_client import validation
 from quorate_client.acting import acting_officer
 from quorate_client.api.base import ClientBase
-from quorate_client.errors import NotDone, Unauthenticated
+from quorate_client.errors import NotDone, Unauthenticated, Unsupported
 from quorate_client.keys import OfficerKey, load_officer_key
 from quorate_client.models import PutRollBatchOutcome, ReplaceMyKeysOutcome, parse_outcome
 from quorate_client.profile import OFFICER_ROLES
@@ -125,7 +125,7 @@ class RollApi(ClientBase):
         batches = _split_into_batches(iter(changes))
         head = await self.get_roll_head(electorate=electorate)
         if electorate and head.data_format < DataFormat.V6:
-            raise NotDone(NEEDS_FORMAT_6)
+            raise Unsupported(NEEDS_FORMAT_6)
 
         applied_count = 0
         batch = await asyncio.to_thread(next, batches, None)

@@ -18,8 +18,8 @@ from quorate_client import (
     InvalidRequest,
     LocalError,
     Meeting,
-    NotDone,
     NotFound,
+    Unsupported,
     validation,
 )
 from quorate_client.errors import local_error
@@ -212,18 +212,18 @@ def _check_votes(client: Client, known: Meeting | None, changed: Mapping[str, Vo
                 ActionOutcome.VOTE_OPENED, f"{name} has been opened, so it cannot change"
             )
     if any(draft.needs_format_6 for draft in changed.values()) and not can_store_rule(client):
-        raise NotDone(NEEDS_FORMAT_6)
+        raise Unsupported(NEEDS_FORMAT_6)
     has_item_without_vote = not all(draft.questions for draft in changed.values())
     if has_item_without_vote and client.get_roll_head().data_format < DataFormat.V7:
-        raise NotDone(NEEDS_FORMAT_7)
+        raise Unsupported(NEEDS_FORMAT_7)
     questions = [question for draft in changed.values() for question in draft.questions]
     if needs_format_9(questions) and client.get_roll_head().data_format < DataFormat.V9:
         if any(question.elects_people is not None for question in questions):
-            raise NotDone(ELECTS_PEOPLE_NEEDS_FORMAT_9)
-        raise NotDone(WRITE_INS_NEED_FORMAT_9)
+            raise Unsupported(ELECTS_PEOPLE_NEEDS_FORMAT_9)
+        raise Unsupported(WRITE_INS_NEED_FORMAT_9)
     has_newer_question = any(needs_format_8(draft.questions) for draft in changed.values())
     if has_newer_question and client.get_roll_head().data_format < DataFormat.V8:
-        raise NotDone(NEEDS_FORMAT_8)
+        raise Unsupported(NEEDS_FORMAT_8)
 
 
 def _refusal(outcome: ActionOutcome, reason: str) -> MeetingRefused:

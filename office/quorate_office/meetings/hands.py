@@ -23,8 +23,8 @@ from quorate_client import (
     Meeting,
     MeetingState,
     MeetingVote,
-    NotDone,
     NotFound,
+    Unsupported,
     VoteState,
     validation,
 )
@@ -181,7 +181,7 @@ def plan_hands(client: Client, meeting: str, which: str, *, held_us: int = 0) ->
     if current.state == MeetingState.PLANNED:
         raise MeetingRefused(ActionOutcome.MEETING_NOT_OPEN)
     if client.get_roll_head().data_format < DataFormat.V6:
-        raise NotDone(NEEDS_FORMAT_6)
+        raise Unsupported(NEEDS_FORMAT_6)
     guards.require_no_other_vote(current, vote.name)
     if not votes.is_unopened(vote):
         _check_room_for_copy(client, current, vote)

@@ -24,6 +24,7 @@ from quorate_client import (
     PutRollBatchOutcome,
     Results,
     Unknown,
+    Unsupported,
 )
 from quorate_counting.answers import pack
 from quorate_counting.counter import count
@@ -848,6 +849,15 @@ def test_a_sealed_runoff_starts_a_setup_with_the_same_trustees(
     assert planned.definition.questions[0].choices == ("Ann", "Ben")
     assert planned.sealed is not None
     assert planned.sealed.trustees == tuple(each.name for each in DEFINITION_READ.trustees)
+
+
+def test_action_that_needs_a_newer_format_asks_for_the_upgrade(desk, cluster):
+    cluster.elections["lunch"] = LUNCH
+    cluster.error = Unsupported("this needs data format 9")
+    form = {"name": "lunch", "id": "1", "reason": "a mistake", "sure": "yes"}
+    page = desk.post("/election/annul", data=form).text
+    assert "finish the upgrade" in page
+    assert "does not answer" not in page
 
 
 def test_after_an_unknown_outcome_the_button_repeats_the_same_action(

@@ -28,6 +28,7 @@ from quorate_client import (
     PermissionDenied,
     QuorateError,
     Unknown,
+    Unsupported,
     Untrusted,
     acting_for,
 )
@@ -383,13 +384,23 @@ def offline_page(function: DeskView) -> Endpoint:
                 lazy("The desk needs a valid registrar's certificate. Ask your operator for one."),
                 status=403,
             )
-        except Unknown:
-            return ctx.show_message(*UNKNOWN, status=503, again=ctx.filled)
         except QuorateError as error:
-            log.warning("a request to the cluster failed: %s", error)
-            return service_unavailable(ctx)
+            return _failure(ctx, error)
 
     return endpoint
+
+
+def _failure(ctx: DeskContext, error: QuorateError) -> Response:
+    """Return the page for a request that the cluster has not carried out, or not confirmed."""
+    if isinstance(error, Unknown):
+        return ctx.show_message(*UNKNOWN, status=503, again=ctx.filled)
+    log.warning("a request to the cluster failed: %s", error)
+    if isinstance(error, Unsupported):
+        advice = lazy(
+            "The servers run an older version. Ask the person who runs them to finish the upgrade."
+        )
+        return ctx.show_message(lazy("That can't be done"), advice, status=503, again=ctx.filled)
+    return service_unavailable(ctx)
 
 
 def _forget_erased_members(desk: DeskSite) -> None:

@@ -20,11 +20,11 @@ from quorate_client import (
     ActionOutcome,
     Client,
     LocalError,
-    NotDone,
     NotFound,
     PutRollBatchOutcome,
     RollChange,
     RollChanged,
+    Unsupported,
 )
 from quorate_client.errors import local_error
 from quorate_common.data_format import NEEDS_FORMAT_6, DataFormat
@@ -212,7 +212,7 @@ def write(  # noqa: PLR0913, PLR0917 - as `create`
             code="electorate-empty",
         )
     if not _has_electorates(client):
-        raise NotDone(NEEDS_FORMAT_6)
+        raise Unsupported(NEEDS_FORMAT_6)
     head = client.get_roll_head(electorate=electorate_id)
     if head.rows and client.drop_electorate(electorate_id).outcome != ActionOutcome.DONE:
         return Head(head.rows, head.root)  # it is announced (rule 2)
