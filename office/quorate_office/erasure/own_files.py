@@ -48,6 +48,8 @@ _LETTER_START = b'<article class="letter">'
 _LETTER_END = b"</article>"
 _UNFINISHED = re.compile(r"\..+\.[0-9a-f]{12}\.tmp")  # as `AtomicFile` names them
 _LETTERS_FOLDER = re.compile(r"letters-\d{8}-\d{6}")  # as `write_new_folder` names them
+_ROW_COLUMNS = ("shown_as", "display_name", "name", "email", "address", "number", "token", "state")
+"""The columns that `Traces.note_row` reads. A director has a row for each of thousands of mails."""
 _HANDED_OVER = frozenset({State.SENDING, State.UNKNOWN, State.SENT, State.BOUNCED})
 """The states of a mail that may have left this machine."""
 _HEADER_SEPARATORS = re.compile(r'["\t,;\ufeff\r]+')
@@ -223,7 +225,7 @@ class OwnFiles:
             with open_queue(path.parent) as queue:
                 rows_by_path[path] = [delivery._asdict() for delivery in queue.deliveries_to(login)]
         for store in stores:
-            rows_by_path[store.path] = store.rows_of(login)
+            rows_by_path[store.path] = store.rows_of(login, _ROW_COLUMNS)
         for row in chain.from_iterable(rows_by_path.values()):
             self._traces.note_row(row)
         return [path for path, rows in rows_by_path.items() if rows]

@@ -54,14 +54,15 @@ class StoredPeople:
             rows = store.query("SELECT list, login, shown_as FROM codes")
         return [(login, shown_as) for list_name, login, shown_as in rows if list_name in self.lists]
 
-    def rows_of(self, login: str) -> list[dict[str, Any]]:
-        """Return a person's rows of all tables, each by column."""
+    def rows_of(self, login: str, wanted: Collection[str]) -> list[dict[str, Any]]:
+        """Return a person's rows of all tables, each with the `wanted` columns that it has."""
         rows = list[dict[str, Any]]()
         with Store(self.folder, create=False) as store:
             for table in _TABLES_BY_PERSON:
                 condition, values = self._person_condition(store, table, login)
-                selected = store.query(f"SELECT * FROM {table.name} WHERE {condition}", values)
-                columns = store.columns(table)
+                columns = [name for name in store.columns(table) if name in {*wanted, table.person}]
+                query = f"SELECT {', '.join(columns)} FROM {table.name} WHERE {condition}"
+                selected = store.query(query, values)
                 rows += [dict(zip(columns, row, strict=True)) for row in selected]
         return rows
 
