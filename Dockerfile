@@ -27,12 +27,13 @@ RUN [ -e /usr/bin/caddy ] || printf '#!/bin/sh\necho "%s" >&2\nexit 6\n' \
 FROM ${BUILD_IMAGE:-${BASE_IMAGE:-${DEFAULT_BASE_IMAGE}}} AS build
 ARG BASE_IMAGE
 COPY requirements.lock requirements-build.lock deploy/fetch-tweetnacl /build/
+# The locks are complete. Without --no-deps, pip 23.0 picks the newest PyJWT for `PyJWT[crypto]`.
 # PySyncObj has no wheel. It is pure Python, and is built with the locked setuptools.
 # Only a BASE_IMAGE of your own may go without TweetNaCl.js, since its machine may reach no mirror.
 RUN cd /build && export PIP_DISABLE_PIP_VERSION_CHECK=1 PIP_NO_CACHE_DIR=1 \
  && python3 -m venv pip && python3 -m venv --without-pip /opt/quorate \
- && pip/bin/pip install -q --require-hashes --only-binary :all: -r requirements-build.lock \
- && pip/bin/pip wheel -q --require-hashes --only-binary :all: --no-binary pysyncobj \
+ && pip/bin/pip install -q --require-hashes --no-deps --only-binary :all: -r requirements-build.lock \
+ && pip/bin/pip wheel -q --require-hashes --no-deps --only-binary :all: --no-binary pysyncobj \
         --no-build-isolation --wheel-dir wheels -r requirements.lock \
  && pip/bin/pip --python /opt/quorate install -q --no-deps --no-index wheels/*.whl \
  && { sh fetch-tweetnacl /opt/quorate || [ -n "$BASE_IMAGE" ]; }
