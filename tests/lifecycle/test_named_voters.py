@@ -5,12 +5,13 @@ from contextlib import closing
 from datetime import timedelta
 
 import pytest
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from lifecycle.installation import RefusedError, wait_until
 from lifecycle.officers.secretary import Secretary
 from lifecycle.results import words_of
 from lifecycle.world import World
-from quorate_client import ActionOutcome
+from quorate_client import ActionOutcome, Client, NotDone
 from quorate_office.elections import drafting
 from quorate_office.mail import Mailer
 from quorate_office.mail.automatic import has_waiting_mail, note_due_mail
@@ -247,6 +248,51 @@ def test_secret_draft_shows_its_voters_and_is_corrected_after_one_has_left(offic
     client = office.installation.client
     assert client.get_sealed_election("chair").definition.groups == ()
     assert "Bold" not in str(client.read_audit_log().actions)
+
+
+def write_secret_file(office, voters, settings=""):
+    ends = (office.world.now + timedelta(days=3)).replace(
+        hour=20, minute=0, second=0, microsecond=0
+    )
+    head = f'name = "chair"\nkey_holder = "officer"\nends = {ends.isoformat()}\n'
+    file = office.folder / "chair.toml"
+    file.write_text(f"{head}voters = {voters}\n{settings}\n{CHAIR}")
+    return file
+
+
+@pytest.mark.extended
+def test_voters_changed_after_an_interrupted_announcement_are_not_ignored(office, monkeypatch):
+    def lose_connection(*_arguments, **_options):
+        raise NotDone("no node answers")
+
+    file = write_secret_file(office, ["Ben Bold", "Cyn Cole", "Dee Dunn"])
+    with monkeypatch.context() as patch:
+        patch.setattr(Client, "announce_sealed", lose_connection)
+        with pytest.raises(RefusedError, match="no node answers"):
+            office.run("election", "announce", file, "--yes")
+
+    write_secret_file(office, ["Ben Bold", "Cyn Cole", "ann@members.test"])
+    with pytest.raises(RefusedError, match="quorate election thaw"):
+        office.run("election", "announce", file, "--yes")
+    office.run("election", "thaw", file, "--yes")
+    office.run("election", "announce", file, "--yes")
+    voters = office.voters_of("chair")
+    assert len(voters) == 3
+    assert "Dee Dunn" not in voters
+
+
+@pytest.mark.extended
+def test_named_voter_without_a_lasting_ballot_key_is_not_left_out(office):
+    key = Ed25519PrivateKey.generate().public_key()
+    office.installation.client.register_voter("Fay Fox", group="north", key=key)
+    voters = ["Ben Bold", "Cyn Cole", "Dee Dunn", "Fay Fox"]
+    file = write_secret_file(office, voters, 'codes = "lasting"')
+    with pytest.raises(RefusedError, match="Fay Fox"):
+        office.run("election", "announce", file, "--yes")
+
+    write_secret_file(office, voters, 'codes = "election"')
+    office.run("election", "announce", file, "--yes")
+    assert office.voters_of("chair") == voters
 
 
 @pytest.mark.extended

@@ -26,6 +26,7 @@ from quorate_client import (
 from quorate_client.errors import local_error
 from quorate_client.sealed.definition import ClusterFacts, VoterCounts, build_definition
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES
+from quorate_counting.display import quoted
 from quorate_office.code_count import begin_count
 from quorate_office.lan import require_https
 from quorate_office.roll import intents
@@ -251,6 +252,8 @@ def _check(client: Client, setup: SetupFolder) -> tuple[Definition, WrittenElect
     if frozen is not None and _is_of_another_election(client, frozen, written):
         setup.clear()
     elif frozen is not None and _describes(client, frozen, written):
+        if _names_other_voters(client, setup, frozen, written):
+            raise _changed_after_freeze(setup)
         return frozen, written
     elif frozen is not None and not setups.is_announced(client, frozen):
         raise _changed_after_freeze(setup)
@@ -344,6 +347,16 @@ def _describes(client: Client, frozen: Definition, written: WrittenElection) -> 
     if rebuilt.audience and frozen.audience:
         rebuilt = replace(rebuilt, audience=frozen.audience)
     return replace(rebuilt, salt=frozen.salt) == frozen
+
+
+def _names_other_voters(
+    client: Client, setup: SetupFolder, frozen: Definition, written: WrittenElection
+) -> bool:
+    """Return whether the file's voters differ from the electorate that waits to be announced."""
+    if not frozen.has_named_voters or setups.is_announced(client, frozen):
+        return False
+    named = {member.login_id for member in setups.named_members(client, setup, written)}
+    return named != {entry.name for entry in client.list_entries(frozen.electorate_id)}
 
 
 def _make_key(
@@ -459,7 +472,13 @@ def _candidates(
         return rules.candidates(client, setup.codes())
     logins = {member.login_id for member in setups.named_members(client, setup, written)}
     named = writing.candidates_among(client, setup.codes(), logins)
-    return [candidate for candidate in named if rules.takes(candidate.voter)]
+    for candidate in named:
+        if not rules.takes(candidate.voter):
+            raise LocalError(
+                f"{setup.file}: {quoted(candidate.voter.name)} has no lasting code for secret "
+                'ballots; write codes = "election"'
+            )
+    return named
 
 
 def _count(client: Client, setup: SetupFolder, written: WrittenElection) -> VoterCounts:
