@@ -615,7 +615,8 @@ class WrittenElection:
     `attachments` has the photos and long statements to upload with it, by hash.
     `ignores_weights` says that its file has `weighted = false`, which a definition cannot tell from
     the default. `warnings` are about the way its file is written. `voters` are the members who
-    may vote, if the definition has `named_voters`.
+    may vote, if the definition has `named_voters`. If some questions are only for some groups,
+    it is announced as a set, and `parts` has the set's elections. They get their own names then.
     """
 
     name: str
@@ -627,6 +628,22 @@ class WrittenElection:
     ignores_weights: bool = field(default=False, compare=False, repr=False)
     warnings: Sequence[Message] = field(default=(), compare=False, repr=False)
     voters: Sequence[str | LoginId] = field(default=(), repr=False)
+    parts: Sequence["WrittenElection"] = field(default=(), repr=False)
+
+    @property
+    def is_set(self) -> bool:
+        """Whether members get different questions, so that it cannot be one election."""
+        return bool(self.parts)
+
+    @property
+    def question_groups(self) -> dict[str, tuple[str, ...]]:
+        """The groups of each question that is not for all, by its id."""
+        return {
+            question.id: part.definition.groups
+            for part in self.parts
+            for question in part.definition.questions
+            if part.definition.groups != self.definition.groups
+        }
 
 
 def count_ballot_changes(election: Election) -> int:

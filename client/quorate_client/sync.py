@@ -106,6 +106,8 @@ class Client:
                 self._closed = True
 
     add_remark = _blocking(AsyncClient.add_remark)
+    put_set = _blocking(AsyncClient.put_set)
+    give_up_set = _blocking(AsyncClient.give_up_set)
     announce_election = _blocking(AsyncClient.announce_election)
     announce_sealed = _blocking(AsyncClient.announce_sealed)
     annul_election = _blocking(AsyncClient.annul_election)
@@ -130,6 +132,7 @@ class Client:
     create_election = _blocking(AsyncClient.create_election)
     define_secret_vote = _blocking(AsyncClient.define_secret_vote)
     define_sealed = _blocking(AsyncClient.define_sealed)
+    read_cluster_facts = _blocking(AsyncClient.read_cluster_facts)
     delete_election = _blocking(AsyncClient.delete_election)
     delete_meeting = _blocking(AsyncClient.delete_meeting)
     delete_vote = _blocking(AsyncClient.delete_vote)
@@ -160,6 +163,7 @@ class Client:
     get_relay = _blocking(AsyncClient.get_relay)
     get_removal = _blocking(AsyncClient.get_removal)
     get_rounds = _blocking(AsyncClient.get_rounds)
+    find_set = _blocking(AsyncClient.find_set)
     get_results = _blocking(AsyncClient.get_results)
     get_undecided = _blocking(AsyncClient.get_undecided)
     get_retention = _blocking(AsyncClient.get_retention)

@@ -10,7 +10,7 @@ Rule 4. Nothing here reads who has voted.
 import json
 import time
 from collections import defaultdict
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
@@ -30,6 +30,7 @@ from quorate_office.disclosures import (
 from quorate_office.paper_tellers import cluster_id
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.electorates.announced import Electorate
+from quorate_office.roll.electorates.sets import find_electorate, whole_electorate
 from quorate_office.roll.roll_copy import in_pages
 from quorate_office.store.database import Store
 from quorate_office.store.locks import retrying
@@ -94,14 +95,21 @@ def record_shown(
     with_code = [letter for letter in letters if letter.code]
     # An election's letter has its entry's number. A guest has no other.
     listed = codes.get_all([letter.name for letter in with_code])
-    numbers = {listed.get(letter.name, letter).number for letter in with_code}
-    record_disclosure(codes.store, way, numbers, _electorate_id(client, codes, name))
+    numbers = {letter.name: listed.get(letter.name, letter).number for letter in with_code}
+    parts = _parts_of(client, codes, name)
+    if not parts:
+        record_disclosure(codes.store, way, set(numbers.values()), LASTING)
+    for part in parts:
+        # A code of a set opens all of its member's parts, and no others.
+        logins = [entry.name for entry in part.entries(numbers)] if len(parts) > 1 else numbers
+        record_disclosure(codes.store, way, {numbers[login] for login in logins}, part.id)
 
 
 def record_practice_shown(client: Client, codes: CodeList, name: str) -> None:
     """Record that the officer reads a practice's mail, which has every sample member's code."""
     if acting_officer():
-        record_disclosure(codes.store, Way.SCREEN, EVERYBODY, _electorate_id(client, codes, name))
+        for electorate_id in [part.id for part in _parts_of(client, codes, name)] or [LASTING]:
+            record_disclosure(codes.store, Way.SCREEN, EVERYBODY, electorate_id)
 
 
 def record_all_shown(folder: Path, way: Way) -> None:
@@ -111,9 +119,10 @@ def record_all_shown(folder: Path, way: Way) -> None:
             record_disclosure(store, way, EVERYBODY)
 
 
-def _electorate_id(client: Client, codes: CodeList, name: str) -> bytes:
-    electorate = Electorate.of(client, codes, name) if name else None
-    return electorate.id if electorate else LASTING
+def _parts_of(client: Client, codes: CodeList, name: str) -> Sequence[Electorate]:
+    """Return the electorates that the codes of this election are for."""
+    electorate = find_electorate(client, codes, name) if name else None
+    return whole_electorate(electorate).parts if electorate else ()
 
 
 def count_at_desk(client: Client, folder: Path, name: str, *, is_hosted: bool) -> Disclosed:

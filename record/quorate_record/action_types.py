@@ -119,6 +119,20 @@ class DropElectorate(NamedTuple):
     electorate_id: bytes
 
 
+class PutSet(NamedTuple):
+    """Store a set of elections, whose terms have this hash."""
+
+    name: str
+    terms: bytes
+
+
+class GiveUpSet(NamedTuple):
+    """Drop the parts of a set that are not announced."""
+
+    name: str
+    set_id: bytes
+
+
 class Extend(NamedTuple):
     """Move an election's end to a later time."""
 
@@ -340,6 +354,8 @@ UnsealedAction = (
     | AnnounceTo
     | Disclose
     | DropElectorate
+    | PutSet
+    | GiveUpSet
     | Annul
     | Delete
     | Remark
@@ -710,6 +726,17 @@ ACTION_TYPES: Mapping[str, ActionType] = {
         _("discarded the list of voters of an unannounced election"),
         lambda fields: DropElectorate(fields.data("id", ID_BYTES)),
         since=DataFormat.V6,
+    ),
+    # Sets of elections.
+    "set": ActionType(
+        _("fixed the ballots and the voters of %(name)s"),
+        lambda fields: PutSet(_read_name(fields), fields.data("terms", _HASH_BYTES)),
+        since=DataFormat.V9,
+    ),
+    "set-give-up": ActionType(
+        _("gave up what was not announced of %(name)s"),
+        lambda fields: GiveUpSet(_read_name(fields), fields.data("id", ID_BYTES)),
+        since=DataFormat.V9,
     ),
     # Paper ballots.
     "paper": ActionType(

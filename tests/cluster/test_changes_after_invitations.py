@@ -316,7 +316,8 @@ MEETING_CHANGES = {
 }
 
 WITHOUT_A_ROW = {
-    "It comes before any invitation.": ["draft", "drop-electorate", "freeze", "thaw"],
+    "It comes before any invitation.": ["draft", "drop-electorate", "freeze", "thaw", "set"],
+    "It follows the annulment of a set's parts, which has its own mail.": ["set-give-up"],
     "It changes nothing that a member was told.": [
         "take-over",
         "creators",

@@ -98,6 +98,10 @@ class ClusterFacts:
     read_token: bytes = b""
     data_format: int = 0
 
+    def with_voters(self, voters: VoterCounts) -> "ClusterFacts":
+        """Return the facts for an election whose electorate will have these voters (rule 4)."""
+        return replace(self, summary=(Head.of([]), voters))
+
 
 def build_definition(
     written: WrittenElection,
@@ -116,6 +120,8 @@ def build_definition(
         raise local_error(
             f"{written.name}: its ballots are not sealed", code="not-sealed", name=written.name
         )
+    if written.is_set:
+        raise LocalError(f"{written.name}: its questions have groups, so define each part alone")
 
     questions = tuple(_normalize_question(question) for question in plain.questions)
     head, voters = facts.summary or _summarize_roll(facts.roll)

@@ -13,6 +13,7 @@ may be repeated on any machine until they are known to be done.
 import time
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from hashlib import sha256
 from secrets import token_bytes
 from typing import TypeVar
@@ -111,21 +112,10 @@ class SealedAdminApi(AuditLogApi, RollApi, AdminApi):
         head = await self.get_roll_head()
         summary = None if voters is None else (Head(head.rows, head.root), voters)
 
-        ca = ca_fingerprint(self._find_authority())
         if not has_electorate:  # with an electorate, the record has only the election's own actions
             await self._check_audit_log(head.cluster)
-        now_us = await self._get_cluster_time_us()
-        facts = ClusterFacts(
-            cluster=head.cluster,
-            ca=ca,
-            nodes=await self._get_signers(),
-            roll=roll_rows,
-            now_us=now_us,
-            other_cas=self._list_other_cas(ca),
-            summary=summary,
-            read_token=read_token,
-            data_format=head.data_format,
-        )
+        facts = await self.read_cluster_facts()
+        facts = replace(facts, roll=roll_rows, summary=summary, read_token=read_token)
 
         # This also checks the weight classes. Callers freeze the roll only afterwards, so an
         # impossible election is refused while the roll can still change.
@@ -137,6 +127,25 @@ class SealedAdminApi(AuditLogApi, RollApi, AdminApi):
         if definition.by_heads or has_electorate:
             await self._check_format(DataFormat.V6)
         return definition
+
+    async def read_cluster_facts(self) -> ClusterFacts:
+        """Return what every sealed definition says of the cluster, without voters (registrar).
+
+        Raises LocalError if a node's receipt key is unknown, as `define_sealed` does.
+        """
+        self._check_open()
+        head = await self.get_roll_head()
+        ca = ca_fingerprint(self._find_authority())
+        now_us = await self._get_cluster_time_us()
+        return ClusterFacts(
+            cluster=head.cluster,
+            ca=ca,
+            nodes=await self._get_signers(),
+            roll=(),
+            now_us=now_us,
+            other_cas=self._list_other_cas(ca),
+            data_format=head.data_format,
+        )
 
     async def _read_roll_for(self, election_id: bytes) -> Sequence[bytes]:
         """Return the roll's log, up to where it was frozen for this election if it was."""

@@ -120,6 +120,7 @@ _METHODS_BY_COST = {
         "GetVoter",
     ),
     CostClass.LISTING: (
+        "GetSet",
         "ListDecisions",
         "ListElections",
         "ListElectorates",

@@ -214,6 +214,8 @@ class ElectionView:
     """
     all_voted: bool = False
     """Whether it has closed because all had voted."""
+    part_of: str = ""
+    """The name of the set that it belongs to."""
 
     @property
     def is_over(self) -> bool:
@@ -307,8 +309,10 @@ def view_of(state: Elections, election: Election) -> ElectionView:
     # `check_deletion` changes nothing. It returns ACCEPTED exactly while an election is finished
     # and still has its ballots.
     is_finished = check_deletion(state, election) is ActOutcome.ACCEPTED
+    election_set = state.sets.of_electorate(election.electorate_id)
     return ElectionView(
         name=election.name,
+        part_of="" if election_set is None else election_set.name,
         creator=election.creator,
         box=state.summary_of(election),
         end_us=election.end_us,

@@ -18,6 +18,7 @@ from quorate_common.messages import Message
 from quorate_counting.questions import Question
 from quorate_node.application import feed, queries, register, validation
 from quorate_node.application.admin import AdminApplication, reports_outcome
+from quorate_node.application.election_sets import SetView, find_set
 from quorate_node.application.erasure import find_erased
 from quorate_node.application.meetings import MeetingApplication
 from quorate_node.application.office_store import StoreApplication
@@ -422,6 +423,12 @@ class Application(AdminApplication):
         """Return an election by a linearizable read. Raises NotCommitted."""
         return await self._replica.read_latest(
             lambda state: queries.find(state, name, reader), timeout_s
+        )
+
+    async def find_set(self, name: str, timeout_s: float, reader: Reader) -> SetView | None:
+        """Return a set of elections by a linearizable read. Raises NotCommitted."""
+        return await self._replica.read_latest(
+            lambda state: find_set(state, name, reader), timeout_s
         )
 
     async def closing_warnings(self, election_hash: bytes, *, is_open: bool) -> list[Message]:

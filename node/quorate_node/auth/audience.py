@@ -25,7 +25,9 @@ from quorate_record.formats.charter import Charter
 from quorate_record.formats.definition import HASH_BYTES
 from quorate_replication import Elections, Outcome
 from quorate_replication.state.ballot_box.sealed import SealedBox
+from quorate_replication.state.commands.election_sets import announced_parts
 from quorate_replication.state.election import Election, holds
+from quorate_replication.state.election_sets import ElectionSet
 from quorate_replication.state.meetings.meeting import Meeting
 
 
@@ -164,6 +166,8 @@ def read_token_for(
     if election_hash:
         election = state.sealed(election_hash)
         name = "" if election is None else election.name
+    if (election_set := state.sets.get(name)) is not None:
+        name = _part_to_read(state, election_set, bearer)
 
     is_member = bearer is not None and _is_member(state, name, bearer)
     is_named = bool(applicant.key) and applicant.key in _named_keys(state, name)
@@ -172,6 +176,14 @@ def read_token_for(
     if not state.has_name(name) or (access.members_only and not is_entitled):
         raise not_found("election or meeting of that name or hash")
     return access.read_token if is_entitled else b""
+
+
+def _part_to_read(state: Elections, election_set: ElectionSet, bearer: Bearer | None) -> str:
+    """Return the part whose read token stands for a set's, or "" if the caller has none."""
+    for part in announced_parts(state, election_set):
+        if bearer is None or not is_hidden_from(state, part.name, bearer):
+            return part.name
+    return ""
 
 
 def _named_keys(state: Elections, name: str) -> Collection[bytes]:

@@ -25,7 +25,9 @@ from quorate_node.errors import Refusal, login_failed
 from quorate_proto.signing.codes import LOOKUP_BYTES
 from quorate_proto.signing.confusables import name_key
 from quorate_proto.signing.login import CHALLENGE_BYTES
+from quorate_proto.v1.auth_pb2 import MySet
 from quorate_replication import Elections, NotCommitted, Replica
+from quorate_replication.state.commands.election_sets import announced_parts
 from quorate_replication.state.commands.electorates import find_code
 from quorate_replication.state.roll.voters import Voter
 
@@ -92,6 +94,24 @@ class CodeOwner(NamedTuple):
     voter: Voter
     electorate: bytes = b""
     """The id of the electorate that has the code; empty if the roll has it."""
+    my_set: MySet | None = None
+    """The member's parts of a set, if that electorate belongs to one."""
+
+
+def _find_my_set(state: Elections, electorate_id: bytes, entry: Voter) -> MySet | None:
+    election_set = state.sets.of_electorate(electorate_id)
+    if election_set is None:
+        return None
+    my_set = MySet(name=election_set.name, terms=election_set.terms.written)
+    for election in announced_parts(state, election_set):
+        part_entry = state.roll_of(election.electorate_id).roll.get(entry.name)
+        if part_entry is None or not part_entry.code_lookup:  # officers have blocked the latter
+            continue
+        if part_entry.code_lookup == entry.code_lookup:
+            my_set.electorates.append(election.electorate_id)
+        else:
+            my_set.other_electorates.append(election.electorate_id)
+    return my_set
 
 
 # The signature alone, or followed by the challenge.
@@ -146,7 +166,7 @@ class Authenticator:
             if electorate_and_entry is None:
                 return None
             electorate, entry = electorate_and_entry
-            return CodeOwner(entry, electorate.id)
+            return CodeOwner(entry, electorate.id, _find_my_set(state, electorate.id, entry))
 
         if len(lookup) != LOOKUP_BYTES:
             return None

@@ -50,7 +50,7 @@ class AuthService(auth_pb2_grpc.AuthServiceServicer):
         if owner is None:
             return pb.GetChallengeResponse(challenge=logins.challenge(typed_name))
 
-        voter, electorate = owner
+        voter, electorate, my_set = owner
         if electorate and not request.knows_electorates:
             # Released clients show this code's text at once, and retry on FAILED_PRECONDITION.
             raise Refusal(
@@ -61,6 +61,7 @@ class AuthService(auth_pb2_grpc.AuthServiceServicer):
             voter_name=voter.name,
             display_name=voter.display_name or voter.name,
             electorate=electorate,
+            my_set=my_set,
             cluster=await self._application.signed_roll.signing_cluster_id(),
         )
 

@@ -61,6 +61,7 @@ def election_message(view: ElectionView, *, officer: bool = False) -> pb.Electio
         state=_election_state(view),
         annulled_because=view.annulled_because,
         meeting=view.meeting,
+        part_of=view.part_of,
         withdrawn={
             question_id: pb.Withdrawn(choices=choices)
             for question_id, choices in view.withdrawn.items()
@@ -538,6 +539,21 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
         return pb.GetRoundsResponse(
             earlier=None if rounds.earlier is None else _round_message(rounds.earlier),
             later=map(_round_message, rounds.later),
+        )
+
+    @unary_rpc
+    async def GetSet(self, request: pb.GetSetRequest, context: Context) -> pb.GetSetResponse:
+        reader = self._officers.reader(context, request.read_token)
+        view = await self._application.find_set(request.name, call_timeout(context), reader)
+        if view is None:
+            raise not_found("set of elections of that name")
+        is_officer = self._officers.has_role(context, REGISTRAR, OPERATOR)
+        return pb.GetSetResponse(
+            name=view.election_set.name,
+            terms=view.election_set.terms.written,
+            parts=[election_message(part, officer=is_officer) for part in view.parts],
+            unannounced=view.unannounced,
+            read_tokens=view.read_tokens,
         )
 
     @unary_rpc

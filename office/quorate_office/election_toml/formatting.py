@@ -2,7 +2,7 @@
 
 import json
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime, timedelta
 from typing import cast
 
@@ -23,8 +23,12 @@ def format_election_file(
     definition: Definition,
     sealed: SealedTerms | None = None,
     voters: Sequence[str | LoginId] = (),
+    question_groups: Mapping[str, Sequence[str]] | None = None,
 ) -> str:
-    """Return a file from which `read_election_file` reads this election."""
+    """Return a file from which `read_election_file` reads this election.
+
+    `question_groups` is as in `WrittenElection`.
+    """
     lines = [f"name = {_format_text(name)}", f"title = {_format_text(definition.title)}"]
     if definition.named_voters:
         lines += ["voters = [", *(f"    {format_voter(voter)}," for voter in voters), "]"]
@@ -46,7 +50,8 @@ def format_election_file(
     if definition.description:
         lines.append(f"description = {_format_text(definition.description)}")
     for question in definition.questions:
-        lines += _format_question(question, has_common_quorum=bool(quorum))
+        groups = (question_groups or {}).get(question.id, ())
+        lines += _format_question(question, groups, has_common_quorum=bool(quorum))
     return "\n".join(lines) + "\n"
 
 
@@ -55,7 +60,9 @@ def format_voter(voter: str | LoginId) -> str:
     return _format_value(written_voter(voter))
 
 
-def _format_question(question: Question, *, has_common_quorum: bool) -> list[str]:
+def _format_question(
+    question: Question, groups: Sequence[str], *, has_common_quorum: bool
+) -> list[str]:
     """Return a question's lines: its id, text and choices, then other settings, then details."""
     settings = question_settings(question)
     if has_common_quorum:
@@ -65,7 +72,9 @@ def _format_question(question: Question, *, has_common_quorum: bool) -> list[str
     if unsure(question) and not misplaced(question):
         del settings[answers_field(question)]
         settings |= named_answers(question)
-    leading_keys = ("id", "text", "choices", *ANSWER_FIELDS)
+    if groups:
+        settings["groups"] = list(groups)
+    leading_keys = ("id", "text", "groups", "choices", *ANSWER_FIELDS)
     leading: Table = {key: settings.pop(key) for key in leading_keys if key in settings}
     lines = ["", "[[questions]]"]
     lines += format_pairs(leading)

@@ -28,7 +28,7 @@ ACCESS_FIELDS = ("codes", "audience", "latecomers", "officers_see_voters", "pape
 _BASIC_FIELDS = ("name", "title", "description", "groups", "voters", "opens", "ends", "quorum")
 ELECTION_FIELDS = (*_BASIC_FIELDS, *TERMS, *ACCESS_FIELDS, *SEALED_FIELDS, "questions")
 ANSWER_FIELDS = ("yes", "no", "abstain")
-QUESTION_FIELDS = (*(field.name for field in fields(Question)), *ANSWER_FIELDS)
+QUESTION_FIELDS = (*(field.name for field in fields(Question)), *ANSWER_FIELDS, "groups")
 DETAILS_FIELDS = tuple(field.name for field in fields(ChoiceDetails))
 _RULE_FIELDS = {
     "quorum": ("at_least", "more_than", "by", "counts"),
@@ -45,7 +45,7 @@ _SYNONYMS = {
     "close_when_all_voted": ("all_voted", "auto_close", "close_early"),
     "elects_people": ("chosen", "elected", "elects", "people"),
     "ends": ("close", "closes", "closing", "deadline", "end_date", "until"),
-    "groups": ("electorate", "voters"),
+    "groups": ("district", "districts", "electorate", "only_for", "voters"),
     "latecomers": ("additions", "admit", "late"),
     "link": ("homepage", "url", "website"),
     "max_per_candidate": ("cap", "max_votes_per_candidate", "per_candidate"),
@@ -96,9 +96,19 @@ def check_headings(table: Table) -> None:
 def _check_no_election_keys(question: Table, place: FieldPath, election: Table) -> None:
     """Report an election's setting that stands below a question, so that TOML puts it there."""
     for key in question:
-        if key in ELECTION_FIELDS and key not in election and key not in QUESTION_FIELDS:
+        if key == "groups" and _all_have_groups(election):
+            continue
+        is_of_question = key in QUESTION_FIELDS and key != "groups"
+        if key in ELECTION_FIELDS and key not in election and not is_of_question:
             reason = "belongs to the election: above the first [[questions]]"
             raise ElectionFileError((*place, key), reason)
+
+
+def _all_have_groups(election: Table) -> bool:
+    """Return whether the election needs no groups of its own, or may not have any."""
+    questions = cast("list[object]", election["questions"])
+    have_groups = (isinstance(question, dict) and "groups" in question for question in questions)
+    return "voters" in election or all(have_groups)
 
 
 def check_keys(table: Table, place: FieldPath, known: Sequence[str]) -> None:

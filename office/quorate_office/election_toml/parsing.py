@@ -43,6 +43,7 @@ from quorate_office.election_toml.named_answers import (
     unnamed_warning,
     with_listed_answers,
 )
+from quorate_office.election_toml.question_groups import has_question_groups, split_table
 from quorate_office.election_toml.sealed_terms import read_sealed_terms
 from quorate_office.election_toml.syntax import describe_syntax_error
 from quorate_office.election_toml.voters import implied_fields, read_voters, require_ordinary_ballot
@@ -78,18 +79,19 @@ def parse_draft_table(table: Table, folder: Path | None = None) -> WrittenElecti
             reason = str(problem).partition(": ")[2]
             raise ElectionFileError(place, Message(reason, problem.code)) from None
     if written.sealed is not None:
-        _check_ballot_fits(written.definition.questions)
+        for part in written.parts or [written]:
+            _check_ballot_fits(part.definition.questions, written.definition.questions)
     return written
 
 
-def _check_ballot_fits(questions: Sequence[Question]) -> None:
+def _check_ballot_fits(ballot: Sequence[Question], all_questions: Sequence[Question]) -> None:
     """Refuse a secret ballot that is too long, at its last question with write-ins, if any."""
     try:
-        padded_length(questions)
+        padded_length(ballot)
     except LocalError as error:
         place: FieldPath = ("questions",)
-        for index, question in enumerate(questions):
-            if question.write_ins:
+        for index, question in enumerate(all_questions):
+            if question.write_ins and question in ballot:
                 place = ("questions", index, "write_ins")
         raise ElectionFileError(place, message_of(error)) from None
 
@@ -120,14 +122,54 @@ def parse_election_table(table: Table, folder: Path | None = None) -> WrittenEle
     The files of photos and statements are relative to `folder`. Without it, none is read.
     """
     try:
+        check_headings(table)
+        check_keys(table, (), ELECTION_FIELDS)
+        if has_question_groups(table):
+            return _parse_parts(table, folder)
         return _parse_election(table, folder)
     except ElectionFileError as problem:
         raise ElectionFileError(named_place(table, problem.place), message_of(problem)) from None
 
 
+def _parse_parts(table: Table, folder: Path | None) -> WrittenElection:
+    """Return an election whose questions have groups. Each part must be valid by itself."""
+    parts = list[WrittenElection]()
+    by_index = dict[int, Question]()
+    for part_table in split_table(table):
+        try:
+            part = _parse_election(part_table.table, folder)
+        except ElectionFileError as problem:
+            place = part_table.place_in_file(problem.place)
+            raise ElectionFileError(place, message_of(problem)) from None
+        parts.append(part)
+        by_index.update(zip(part_table.indexes, part.definition.questions, strict=True))
+    first = parts[0]
+    if len(parts) == 1:
+        return first
+
+    questions = tuple(by_index[index] for index in sorted(by_index))
+    _check_unique_ids(questions)
+    groups = {group for part in parts for group in part.definition.groups}
+    groups.update(cast("list[str]", table.get("groups", [])))
+    return replace(
+        first,
+        definition=replace(first.definition, questions=questions, groups=tuple(sorted(groups))),
+        attachments={key: file for part in parts for key, file in part.attachments.items()},
+        warnings=_answer_warnings(questions, cast("list[Table]", table["questions"])),
+        parts=tuple(replace(part, warnings=()) for part in parts),
+    )
+
+
+def _check_unique_ids(questions: Sequence[Question]) -> None:
+    ids = set[str]()
+    for index, question in enumerate(questions):
+        if question.id in ids:
+            duplicate = Message("appears twice", code="duplicate")
+            raise ElectionFileError(("questions", index, "id"), duplicate)
+        ids.add(question.id)
+
+
 def _parse_election(table: Table, folder: Path | None) -> WrittenElection:
-    check_headings(table)
-    check_keys(table, (), ELECTION_FIELDS)
     check_rule_keys(table, ())
     name = _read_name(table)
     require_ordinary_ballot(table)

@@ -13,6 +13,7 @@ from typing import NamedTuple
 from quorate_client import (
     Client,
     ElectionDetails,
+    ElectionSet,
     ElectionState,
     MeetingVote,
     NotFound,
@@ -20,6 +21,7 @@ from quorate_client import (
     VoteState,
 )
 from quorate_common.messages import Message
+from quorate_office.election_sets import about_part, find_whole
 from quorate_proto.v1.election_pb2 import Election
 from quorate_record.anonymity import ONLINE_CODES
 from quorate_record.formats.meeting_vote import MIN_BALLOTS
@@ -34,6 +36,8 @@ class Doubt(NamedTuple):
 
 def doubt_about_closing(client: Client, vote: str) -> Doubt | None:
     """Return an objection to closing a vote now, or else the warnings about its secrecy."""
+    if election_set := find_whole(client, vote):
+        return _doubt_about_parts(client, election_set)
     if objection := objection_to_closing(client, vote):
         return Doubt([objection], is_objection=True)
     with suppress(NotFound):  # closing it reports that
@@ -41,6 +45,15 @@ def doubt_about_closing(client: Client, vote: str) -> Doubt | None:
         if warnings := closing_warnings(election) or _too_few_ballots(client, election):
             return Doubt(warnings, is_objection=False)
     return None
+
+
+def _doubt_about_parts(client: Client, election_set: ElectionSet) -> Doubt | None:
+    """Return the warnings of a set's parts, each after the part's name."""
+    warnings = list[Message]()
+    for part in election_set.standing:
+        if doubt := doubt_about_closing(client, part.name):
+            warnings += [about_part(part.name, warning) for warning in doubt.messages]
+    return Doubt(warnings, is_objection=False) if warnings else None
 
 
 def closing_warnings(election: Election) -> list[Message]:

@@ -21,12 +21,14 @@ from quorate_client import (
 from quorate_client.errors import local_error
 from quorate_common.messages import Message
 from quorate_counting.display import quoted
+from quorate_office.election_sets import election_or_set, find_undivided, find_whole, for_each_part
 from quorate_office.elections.manage import extend as extend  # noqa: PLC0414
 from quorate_office.roll import intents, members
 from quorate_office.roll.cards import unended_meetings
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.electorates.announced import Electorate, Replaced, open_electorates
+from quorate_office.roll.electorates.sets import SetElectorate, find_electorate, whole_electorate
 from quorate_office.roll.electorates.upkeep import Renewal, Renewals, replacing_codes
 from quorate_office.roll.electorates.writing import no_more_latecomers, refusal, voting_is_over
 from quorate_office.roll.matching import leaves_address
@@ -82,11 +84,11 @@ class NewCode(NamedTuple):
 
 
 def require_electorate(client: Client, codes: CodeList, name: str) -> Electorate:
-    """Return the electorate of an election or a meeting. Raises LocalError if it has none."""
-    if electorate := Electorate.of(client, codes, name):
+    """Return the electorate of an election, a set or a meeting. Raises LocalError without one."""
+    if electorate := find_electorate(client, codes, name):
         return electorate
     is_meeting = any(meeting.name == name for meeting in unended_meetings(client))
-    if not is_meeting and client.get_election(name).HasField("delete_time"):
+    if not is_meeting and election_or_set(client, name).HasField("delete_time"):
         text = f"{name}: the ballots and the list of voters of this election are deleted"
         raise local_error(text, code="electorate-deleted")
     raise local_error(
@@ -131,9 +133,10 @@ def admit(
     """Let a forgotten member vote. Raises MemberError for a wrong value in `new`.
 
     `name` is a member's login id. With `new`, it is the name of somebody to put on the member list
-    first, which happens only if the election can take them.
+    first, which happens only if the election can take them. In a set they get all ballots of their
+    group, whichever part is named.
     """
-    electorate = require_electorate(client, codes, election)
+    electorate = whole_electorate(require_electorate(client, codes, election))
     if new is None:
         member = members.get_member(client, codes, name)
     else:
@@ -165,10 +168,11 @@ def _add_member(electorate: Electorate, name: str, new: NewMember) -> Member:
     if 0 < new.weight <= MAX_WEIGHT:  # `add_member` refuses any other
         electorate.check_admission(Voter(name=name, group=new.group, weight=new.weight, number=1))
     if not electorate.is_meeting:
-        election = client.get_election(electorate.name)
+        election = election_or_set(client, electorate.name)
         if election.state not in {ElectionState.ANNOUNCED, ElectionState.OPEN}:
             raise voting_is_over()
-        if election.corrections.added >= election.corrections.may_add:
+        is_full = election.corrections.added >= election.corrections.may_add
+        if is_full and not election.part_of:  # a set has checked each of its parts
             raise no_more_latecomers()
     return members.add_member(client, codes, name, **new._asdict())
 
@@ -187,12 +191,16 @@ def replace_code(  # noqa: PLR0913 - the officer's choices
 
     Their other codes are replaced too with `everywhere`, or if `email` corrects their address.
     With `replaces`, the entry's `key_pairs` as last seen, a repeat changes nothing.
+
+    In a set, the new code is for all parts in which they have no ballot. `others` names the rest.
     """
-    electorate = require_electorate(client, codes, election)
+    electorate = whole_electorate(require_electorate(client, codes, election))
     with intents.changing(client, codes):
         entry = electorate.entry(login)
         running = open_electorates(client, codes)
-        if all(other.id != electorate.id for other in running):
+        own_ids = {part.id for part in electorate.parts}
+        own_parts = [other for other in running if other.id in own_ids]
+        if not own_parts:
             raise voting_is_over()
         old_email = None
         if email is not None:
@@ -208,7 +216,7 @@ def replace_code(  # noqa: PLR0913 - the officer's choices
             codes,
             logins,
             lasting_too=logins if replaces_all or has_lasting_code else [],
-            among=running if replaces_all else [electorate],
+            among=running if replaces_all else own_parts,
         ) as renewals:
             if email is not None and email.strip() != old_email:
                 members.edit_member(client, codes, login, email=email)
@@ -222,18 +230,35 @@ def replace_code(  # noqa: PLR0913 - the officer's choices
         if renewal.name == electorate.name or is_failed_lasting_code:
             here = renewal._replace(name=electorate.name)
     renewals[:] = [renewal for renewal in renewals if renewal.name != electorate.name]
+    if isinstance(electorate, SetElectorate):
+        here = _join_renewals(electorate, here, renewals)
 
     if replaces_all:
         return NewCode(here, renewals, kept=[])
-    tried = {electorate.name, *(renewal.name for renewal in renewals)}
+    tried = {*(part.name for part in own_parts), *(renewal.name for renewal in renewals)}
     untouched = [other for other in running if other.name not in tried]
     return NewCode(
         here, renewals, [other.name for other in untouched if any(other.entries(logins))]
     )
 
 
+def _join_renewals(electorate: SetElectorate, default: Renewal, renewals: Renewals) -> Renewal:
+    """Return one outcome for a set. In `renewals`, leave only the parts that it does not cover."""
+    part_names = {part.name for part in electorate.parts}
+    of_parts = [renewal for renewal in renewals if renewal.name in part_names]
+    if not of_parts:
+        return default
+    precedence = (None, Replaced.REPLACED, Replaced.HAS_VOTED, Replaced.OWN_KEYS)
+    leading = min(of_parts, key=lambda renewal: precedence.index(renewal.outcome))
+    covered = [renewal for renewal in of_parts if renewal.outcome == leading.outcome]
+    renewals[:] = [renewal for renewal in renewals if renewal not in covered]
+    return leading._replace(name=electorate.name)
+
+
 def is_marked(client: Client, electorate: Electorate, election: str, login: str) -> bool:
     """Return whether a member is marked for paper in an election, or in a meeting's vote."""
+    if isinstance(electorate, SetElectorate):
+        return any(is_marked(client, part, part.name, login) for part in electorate.parts)
     if not client.get_election(election, as_officer=True).paper.marks:
         return False
     numbers = {entry.number for entry in electorate.entries([login])}
@@ -255,6 +280,12 @@ def post_notice(
     if not 0 < size <= MAX_NOTICE_BYTES:
         problem = f"the notice has {size} bytes, and 1 to {MAX_NOTICE_BYTES} are allowed"
         raise UsageError(Message(problem, code="notice-invalid", size=size, most=MAX_NOTICE_BYTES))
+    if election_set := find_whole(client, election):
+        return for_each_part(
+            election_set.standing or election_set.parts,
+            lambda part, own_id: post_notice(client, part, text, act_id=own_id),
+            act_id,
+        )
     listed = client.get_election(election)
     if listed.sealed and not listed.electorate:
         raise local_error(
@@ -277,6 +308,12 @@ def add_remark(
     if not 0 < size <= MAX_NOTICE_BYTES:
         problem = f"the remark has {size} bytes, and 1 to {MAX_NOTICE_BYTES} are allowed"
         raise UsageError(Message(problem, code="remark-invalid", size=size, most=MAX_NOTICE_BYTES))
+    if election_set := find_whole(client, election):
+        return for_each_part(
+            election_set.standing or election_set.parts,
+            lambda part, own_id: add_remark(client, part, text, act_id=own_id),
+            act_id,
+        )
     listed = client.get_election(election)
     remarks = listed.corrections.remarks
     if remarks and remarks[-1].text == text and not listed.annulled_because:
@@ -285,5 +322,10 @@ def add_remark(
 
 
 def disclose(client: Client, name: str, *, act_id: bytes | None = None) -> ActionResult:
-    """Make an election, or a meeting with its votes, public for good."""
+    """Make an election, a set, or a meeting with its votes public for good."""
+    if election_set := find_undivided(client, name):
+        hidden = [part for part in election_set.parts if part.members_only]
+        return for_each_part(
+            hidden, lambda part, own_id: client.disclose(part, act_id=own_id), act_id
+        )
     return client.disclose(name, act_id=act_id)

@@ -8,6 +8,7 @@ from typing import NamedTuple
 from quorate_client import ActionOutcome, ActionResult, Client, ElectionState, Meeting
 from quorate_common.messages import Message
 from quorate_counting.questions import attachments_of
+from quorate_office.election_sets import find_undivided, for_each_part, require_announced
 from quorate_office.election_toml.details import delete_attachments
 from quorate_office.elections.refusals import Refused
 from quorate_office.refusal import describe_awaited_paper
@@ -46,7 +47,8 @@ class Deletion(NamedTuple):
 
 def plan_deletion(client: Client, name: str) -> Deletion:
     """Return what `delete` would do. Raises Refused while the election is running."""
-    election = client.get_election(name)
+    election_set = find_undivided(client, name)
+    election = client.get_election(name) if election_set is None else election_set.as_election()
     if election.paper.awaited:
         raise Refused("AWAITS_PAPER", describe_awaited_paper(election))
     if election.state in _RUNNING:
@@ -64,7 +66,24 @@ def delete(
 
     Also returns whether the ballots were deleted before. Raises Refused while it is running.
     """
-    result = client.delete_election(name, act_id=act_id)
+    election_set = find_undivided(client, name)
+    if election_set is None:
+        return _delete(client, folder, name, act_id)
+    require_announced(election_set)
+    remaining = [part for part in election_set.parts if not part.HasField("delete_time")]
+    if not all(part.HasField("finish_time") for part in remaining):
+        plan_deletion(client, name)  # raises with the reason if it is running
+        return ActionResult(ActionOutcome.ELECTION_OPEN), False
+    result = for_each_part(
+        election_set.parts, lambda part, own_id: _delete(client, folder, part, own_id)[0], act_id
+    )
+    return result, not remaining
+
+
+def _delete(
+    client: Client, folder: Path, name: str, action_id: bytes | None
+) -> tuple[ActionResult, bool]:
+    result = client.delete_election(name, act_id=action_id)
     if result.outcome == ActionOutcome.ELECTION_OPEN:  # it is running, or being counted
         plan_deletion(client, name)  # raises with the reason if it is running
     was_deleted = result.outcome == ActionOutcome.ELECTION_DELETED

@@ -3,6 +3,7 @@
 A plain election's draft is stored in the cluster, where only officers see it. A step names the
 draft by the hash of its definition, so it never acts on a version that the officer has not seen.
 A sealed election's draft is a file in the officer's folder; `sealed/announcing.py` announces it.
+So is that of a set; see `set_drafts.py`.
 """
 
 from collections.abc import Collection
@@ -16,10 +17,12 @@ from quorate_client import (
     Client,
     LocalError,
     NotFound,
+    Unsupported,
     WrittenElection,
     validation,
 )
 from quorate_client.validation import from_microseconds
+from quorate_common.data_format import DataFormat, upgrade_advice
 from quorate_common.messages import Message
 from quorate_common.sample_members import GROUP
 from quorate_counting.definition import LASTING_CODES, Definition
@@ -38,6 +41,7 @@ from quorate_office.roll.shares.units import settled_unit, share_settings
 from quorate_office.roll.shares.weighting import state_weighting, with_list_unit
 from quorate_office.roll.voter_counts import count_weights
 from quorate_office.sealed.election_files import save_election
+from quorate_office.sealed.setups import is_taken
 from quorate_proto.signing.electorate import ID_BYTES
 from quorate_proto.signing.encoding import digest, from_json, to_json
 from quorate_proto.v1.election_pb2 import Election
@@ -74,9 +78,16 @@ def election_or_empty(client: Client, name: str) -> Election:
 
 
 def require_free_name(client: Client, name: str) -> None:
-    """Raise Refused if an election has this name."""
-    if election_or_empty(client, name).name:
+    """Raise Refused if an election or a set has this name."""
+    if is_taken(client, name):
         raise Refused("NAME_TAKEN", _TAKEN)
+
+
+def _require_one_election(written: WrittenElection) -> None:
+    if written.is_set:
+        raise LocalError(
+            f"{written.name}: its questions have groups, so its draft is its file; announce that"
+        )
 
 
 def require_future_end(client: Client, definition: Definition) -> None:
@@ -116,6 +127,7 @@ def save_draft(
     outcome is DRAFT_CHANGED. None replaces whichever there is. Named voters are kept in the store
     of `codes`, by default that of the folder.
     """
+    _require_one_election(written)
     if not written.definition.named_voters:
         return _save_definition(client, folder, written, replaces)
     if codes is None:
@@ -157,7 +169,9 @@ def _save_definition(
 def save_sealed(
     client: Client, folder: Path, written: WrittenElection, table: Table, *, file: str = ""
 ) -> Path:
-    """Write a sealed election's file as `save_election` does, and keep its attachments with it."""
+    """Write the file of a sealed election or a set as `save_election` does, with attachments."""
+    if written.is_set and client.get_roll_head().data_format < DataFormat.V9:
+        raise Unsupported(upgrade_advice(DataFormat.V9))
     validation.answer_order(written.definition.questions)
     require_future_end(client, written.definition)
     require_free_name(client, written.name)
@@ -316,6 +330,7 @@ def create(
     The outcome is DRAFT_CHANGED if a different draft has the name. The result has the draft's
     warnings. An election with an electorate needs `codes`. Raises Refused and LocalError.
     """
+    _require_one_election(written)
     so_far = progress(client, written)
     if so_far.is_announced:
         return _DONE

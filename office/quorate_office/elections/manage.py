@@ -1,7 +1,7 @@
 """Extending, closing, publishing, annulling and confirming an election, plain or sealed.
 
 An action on a plain election is safe to repeat under the same `act_id`. One on a sealed election
-derives its id from its content, so it is always safe to repeat.
+derives its id from its content, so it is always safe to repeat. Each also takes the name of a set.
 """
 
 from datetime import UTC, datetime
@@ -12,6 +12,8 @@ from quorate_client import (
     ActionOutcome,
     ActionResult,
     Client,
+    ElectionSet,
+    ElectionState,
     NotFound,
     SealedElection,
     SealedStage,
@@ -20,8 +22,15 @@ from quorate_client import (
 from quorate_client.validation import from_microseconds
 from quorate_common.messages import Message
 from quorate_counting.decision import awaits_casting_vote
+from quorate_office.election_sets import (
+    find_set,
+    find_undivided,
+    find_whole,
+    for_each_part,
+    require_announced,
+)
 from quorate_office.elections.closing import objection_to_closing
-from quorate_office.elections.drafting import election_or_empty
+from quorate_office.elections.drafting import draft_or_empty, election_or_empty
 from quorate_office.elections.refusals import Refused
 from quorate_office.publishing import find_publication
 from quorate_office.refusal import (
@@ -32,10 +41,11 @@ from quorate_office.refusal import (
 from quorate_office.roll.credentials import codes_in
 from quorate_office.roll.electorates.secret import delete_secrets
 from quorate_office.sealed import actions
-from quorate_office.sealed.election_key import retire_key
-from quorate_office.sealed.key_holder import check_and_publish
+from quorate_office.sealed.election_key import ElectionKey, retire_key
+from quorate_office.sealed.key_holder import check_and_publish, is_key_spent
 from quorate_record.action_types import MAX_REASON_BYTES
 
+_RUNNING = {ElectionState.ANNOUNCED, ElectionState.OPEN}
 _VOTING = {SealedStage.ANNOUNCED, SealedStage.READY, SealedStage.OPEN}
 
 
@@ -55,7 +65,19 @@ class Ended(NamedTuple):
 def extend(
     client: Client, name: str, ends: datetime, *, act_id: bytes | None = None
 ) -> ActionResult:
-    """Postpone the end. Raises NotFound."""
+    """Postpone the end. Raises NotFound, and Refused for a part of a set."""
+    election_set = find_undivided(client, name)
+    if election_set is None:
+        return _extend(client, name, ends, act_id)
+    require_announced(election_set)
+    running = [part for part in election_set.parts if part.state in _RUNNING]
+    earlier = [part for part in running if part.end_time.ToDatetime(UTC) < ends]
+    # If no part needs it, the first gives the answer that one election would.
+    parts = earlier or (running or election_set.parts)[:1]
+    return for_each_part(parts, lambda part, own_id: _extend(client, part, ends, own_id), act_id)
+
+
+def _extend(client: Client, name: str, ends: datetime, act_id: bytes | None) -> ActionResult:
     election = client.get_election(name)
     if not election.sealed:
         return client.extend_as_officer(name, end_time=ends, act_id=act_id)
@@ -73,6 +95,13 @@ def close(
     client: Client, name: str, *, despite_objection: bool = False, act_id: bytes | None = None
 ) -> ActionResult:
     """End voting now. Raises Refused with an objection that `doubt_about_closing` returns."""
+    if election_set := find_undivided(client, name):
+        require_announced(election_set)
+        running = [part for part in election_set.parts if part.state in _RUNNING]
+        parts = running or (election_set.standing or election_set.parts)[:1]
+        return for_each_part(
+            parts, lambda part, own_id: client.close_election(part, act_id=own_id), act_id
+        )
     if not despite_objection and (objection := objection_to_closing(client, name)):
         raise Refused("ELECTION_OPEN", objection)
     return client.close_election(name, act_id=act_id)
@@ -84,6 +113,13 @@ def publish(client: Client, name: str, *, act_id: bytes | None = None) -> Action
     If officers have opened the ballots, they are counted again here first. Trustees do that
     themselves.
     """
+    if election_set := find_whole(client, name):
+        require_announced(election_set)
+        parts = election_set.standing or election_set.parts
+        waiting = [part for part in parts if part.state != ElectionState.PUBLISHED]
+        return for_each_part(
+            waiting, lambda part, own_id: publish(client, part, act_id=own_id), act_id
+        )
     election = election_or_empty(client, name)
     if election.paper.awaited:
         raise Refused("AWAITS_PAPER", describe_awaited_paper(election))
@@ -112,12 +148,70 @@ def annul(
     The outcome is ANNULLED, or DONE if a plain election had no ballots and is gone.
     """
     check_reason(reason)
-    sealed = _find_sealed(client, name)
-    if sealed is None:
-        return Ended(_annul_plain(client, folder, name, reason, act_id))
-    if sealed.stage == SealedStage.FINAL:
+    election_set = find_set(client, name)
+    if election_set is None:
+        return _annul(client, folder, name, reason, act_id)
+    if election_set.name == name:
+        result = _annul_parts(client, folder, election_set, reason, act_id)
+    else:
+        require_announced(election_set)
+        result = _annul(client, folder, name, reason, act_id).act
+    if result.outcome not in {ActionOutcome.DONE, ActionOutcome.ANNULLED}:
+        return Ended(result)
+
+    remaining = client.find_set(election_set.name)
+    if remaining is not None and (remaining.unannounced or not remaining.parts):
+        _give_up(client, folder, remaining)
+    if election_set.name == name and client.find_set(name) is not None:
+        result = ActionResult(ActionOutcome.ANNULLED, annulled_because=reason)
+    return _with_set_key_retired(client, folder, election_set, result)
+
+
+def _annul_parts(
+    client: Client, folder: Path, election_set: ElectionSet, reason: str, action_id: bytes | None
+) -> ActionResult:
+    for part in election_set.standing:
+        _require_unconfirmed(_find_sealed(client, part.name))
+    return for_each_part(
+        election_set.standing,
+        lambda part, own_id: _annul(client, folder, part, reason, own_id).act,
+        action_id,
+    )
+
+
+def _give_up(client: Client, folder: Path, election_set: ElectionSet) -> None:
+    """Drop what an interrupted announcement has left of a set, and the set if it is empty."""
+    terms = election_set.terms
+    waiting = [part for part in terms.parts if part.name in election_set.unannounced]
+    for part in waiting:
+        if draft_or_empty(client, part.name).definition_hash == part.definition_hash:
+            client.drop_draft(part.name, replaces=part.definition_hash)
+    if client.give_up_set(election_set.name, terms.set_id).outcome == ActionOutcome.DONE:
+        delete_secrets(codes_in(folder), [part.electorate_id for part in waiting])
+
+
+def _with_set_key_retired(
+    client: Client, folder: Path, election_set: ElectionSet, result: ActionResult
+) -> Ended:
+    """Delete a set's key, if no part needs it any more. One that never had a part keeps it."""
+    latest = client.find_set(election_set.name)
+    if latest is None or not latest.terms.is_sealed or not is_key_spent(client, latest):
+        return Ended(result)
+    key = ElectionKey.find(folder, latest.terms.set_id)
+    return Ended(result, is_key_spent=True, deleted_key=key.path if key.delete() else None)
+
+
+def _require_unconfirmed(sealed: SealedElection | None) -> None:
+    if sealed is not None and sealed.stage == SealedStage.FINAL:
         problem = "the result is confirmed, so it cannot be annulled any more"
         raise Refused("ACT_REFUSED", Message(problem, code="already-confirmed"))
+
+
+def _annul(client: Client, folder: Path, name: str, reason: str, action_id: bytes | None) -> Ended:
+    sealed = _find_sealed(client, name)
+    if sealed is None:
+        return Ended(_annul_plain(client, folder, name, reason, action_id))
+    _require_unconfirmed(sealed)
     result = client.submit_action_once(*actions.annulment(sealed.definition.e, reason))
     if result.outcome == ActionOutcome.DONE:
         result = ActionResult(ActionOutcome.ANNULLED, annulled_because=reason)
@@ -140,6 +234,9 @@ def _annul_plain(
 
 def plan_confirmation(client: Client, name: str) -> list[str]:
     """Return the ids of the motions that `confirm` would leave tied. Raises like `confirm`."""
+    if election_set := find_whole(client, name):
+        parts = election_set.standing or election_set.parts
+        return [tied for part in parts for tied in plan_confirmation(client, part.name)]
     if _published(client, name).stage == SealedStage.FINAL:
         return []
     publication = find_publication(client, name)
@@ -152,6 +249,9 @@ def plan_confirmation(client: Client, name: str) -> list[str]:
 
 def open_to_complaints_until(client: Client, name: str) -> datetime | None:
     """Return when a provisional result can be confirmed, if that time is still to come."""
+    if election_set := find_whole(client, name):
+        times = [open_to_complaints_until(client, part.name) for part in election_set.standing]
+        return max(filter(None, times), default=None)
     sealed = _find_sealed(client, name)
     if sealed is None or sealed.stage != SealedStage.PROVISIONAL:
         return None
@@ -163,11 +263,27 @@ def open_to_complaints_until(client: Client, name: str) -> datetime | None:
 
 def confirm(client: Client, folder: Path, name: str) -> Ended:
     """Make a sealed election's result final, and delete its key in `folder`. Raises LocalError."""
+    if election_set := find_set(client, name):
+        return _confirm_parts(client, folder, name, election_set)
     sealed = _published(client, name)
     result = client.submit_action_once(*actions.confirmation(sealed))
     if result.outcome != ActionOutcome.DONE:
         return Ended(result)
     return _with_key_retired(result, folder, sealed)
+
+
+def _confirm_parts(client: Client, folder: Path, name: str, election_set: ElectionSet) -> Ended:
+    """Confirm one part of a set, or all. None is confirmed unless each has its result."""
+    require_announced(election_set)
+    parts = [part for part in election_set.parts if part.name == name]
+    parts = parts or election_set.standing or list(election_set.parts)
+    published = {part.name: _published(client, part.name) for part in parts}
+    result = for_each_part(
+        parts, lambda part, _: client.submit_action_once(*actions.confirmation(published[part]))
+    )
+    if result.outcome != ActionOutcome.DONE:
+        return Ended(result)
+    return _with_set_key_retired(client, folder, election_set, result)
 
 
 def _with_key_retired(result: ActionResult, folder: Path, sealed: SealedElection) -> Ended:

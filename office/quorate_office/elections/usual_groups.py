@@ -8,6 +8,7 @@ from collections.abc import Collection
 
 from quorate_client import Client, ElectionState
 from quorate_common.sample_members import is_practice
+from quorate_office.election_sets import election_or_set
 from quorate_proto.v1.election_pb2 import Election
 
 _MAX_COMPARED = 10
@@ -34,6 +35,8 @@ def _of_last_election(client: Client) -> list[str]:
     elections.sort(key=lambda election: election.end_time.ToMicroseconds(), reverse=True)
     latest = [client.get_election(election.name) for election in elections[:_MAX_COMPARED]]
     last = max(latest, key=lambda election: election.announce_time.ToMicroseconds(), default=None)
+    if last is not None and last.part_of:
+        last = election_or_set(client, last.part_of)
     return [] if last is None else list(last.groups)
 
 

@@ -11,9 +11,11 @@ from typing import Literal
 
 from quorate_client import Client
 from quorate_office.elections.corrections import require_electorate
+from quorate_office.mail.participation import logins_of
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.electorates.announced import Electorate
+from quorate_office.roll.electorates.sets import find_electorate
 from quorate_proto.signing.electorate import OWN_KEYS
 from quorate_proto.v1.roll_pb2 import Voter
 
@@ -77,7 +79,7 @@ def find_person(client: Client, codes: CodeList, election: str, login: str) -> P
 
 def missing_members(client: Client, codes: CodeList, election: str) -> list[Member]:
     """Return the members of an election's groups who are not in its electorate."""
-    electorate = Electorate.of(client, codes, election)
+    electorate = find_electorate(client, codes, election)
     return electorate.missing() if electorate else []
 
 
@@ -113,14 +115,17 @@ def _join_electorate(
     if rules.is_named and logins is None:  # anybody can be added, but only a search offers that
         in_groups = set[str]()
     voted_online = electorate.voted()
-    marked_numbers = _marked_for_paper(electorate)
+    marked = _marked_for_paper(electorate)
+    # A member of a set can have some ballots, and lack those of their present group.
+    is_set = len(electorate.parts) > 1
+    lacks_ballot = {member.login_id for member in electorate.missing()} if is_set else set[str]()
 
     joined = list[Person]()
     for login, person in people.items():
-        entry = entries.get(login)
+        entry = None if login in lacks_ballot else entries.get(login)
         if entry is None and login not in in_groups:
             continue
-        on_paper = entry is not None and entry.number in marked_numbers
+        on_paper = entry is not None and login in marked
         has_voted = None
         if voted_online is not None:
             has_voted = login in voted_online or on_paper
@@ -128,9 +133,12 @@ def _join_electorate(
     return joined
 
 
-def _marked_for_paper(electorate: Electorate) -> set[int]:
-    """Return the numbers of the entries that are marked for a paper ballot."""
+def _marked_for_paper(electorate: Electorate) -> set[str]:
+    """Return the login ids of those who are marked for a paper ballot."""
     client = electorate.client
-    if electorate.is_meeting or not client.get_election(electorate.name).HasField("paper"):
-        return set()
-    return {mark.number for mark in client.list_paper_marks(electorate.name)}
+    logins = set[str]()
+    for part in electorate.parts:
+        if not part.is_meeting and client.get_election(part.name).HasField("paper"):
+            numbers = (mark.number for mark in client.list_paper_marks(part.name))
+            logins |= logins_of(client, part.id, numbers)
+    return logins

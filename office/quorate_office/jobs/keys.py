@@ -3,7 +3,8 @@
 Rule 1. A key is deleted only on evidence from the cluster. A key that it does not know may be a
         draft's or another cluster's, and stays.
 Rule 2. An election's key goes when the result is confirmed, annulled or deleted. A meeting's goes
-        when it has ended, and every secret vote is published or annulled.
+        when it has ended, and every secret vote is published or annulled. A set's goes with that
+        of its last part.
 Rule 3. The key of a discarded draft or a deleted meeting goes when the store says so, unless a
         restore has brought the election or the meeting back.
 Rule 4. A suggested passphrase goes with its key, or when any desk has made its draft's key.
@@ -25,6 +26,7 @@ from quorate_office.roll.credentials import codes_in
 from quorate_office.roll.electorates.upkeep import delete_spent_secrets
 from quorate_office.sealed.election_files import FILE_SUFFIX
 from quorate_office.sealed.election_key import ElectionKey, stored_ids
+from quorate_office.sealed.key_holder import is_key_spent
 from quorate_office.sealed.key_records import abandoned_ids
 from quorate_office.sealed.passphrase import forget_passphrases, has_passphrases
 from quorate_office.sealed.setup_folder import SetupFolder
@@ -84,9 +86,19 @@ class KeySweeper:
 
     def _elections(self, client: Client, local_ids: set[bytes]) -> Iterator[tuple[bytes, bool]]:
         """Yield the key's id of each sealed election that may be ours, and whether it is over."""
+        seen_sets = set[str]()
         for listed in client.list_elections(page_size=_PAGE_SIZE, past_decisions=False):
             election_hash = listed.sealed
-            if not election_hash or listed.meeting or self._is_foreign(election_hash, local_ids):
+            if not election_hash or listed.meeting or listed.part_of in seen_sets:
+                continue
+            if listed.part_of:
+                seen_sets.add(listed.part_of)
+            if self._is_foreign(election_hash, local_ids):
+                continue
+            if listed.part_of:
+                if election_set := client.find_set(listed.part_of):
+                    self._key_ids[election_hash] = election_set.terms.set_id
+                    yield election_set.terms.set_id, is_key_spent(client, election_set)
                 continue
             election = client.get_sealed_election(listed.name, e=election_hash)
             key_id = election.definition.election_id

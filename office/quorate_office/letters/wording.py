@@ -41,6 +41,8 @@ from quorate_record.meetings import guest_name
 TEXTS: Mapping[str, str] = {
     "locale": "en_GB",
     "colon": ":",
+    # In brackets, it ends the name of the ballot that all districts share.
+    "set.common": "common questions",
     # Printed letters. Mail shares some of these.
     "letter.invitation": "Your voting code",
     "letter.period": "You can vote from {opens} until {ends}.",

@@ -211,6 +211,9 @@ def _parse_question(shared: Table, table: Table, place: _Place, *, weighted: boo
     if table.get("quorum") is False:
         raise ElectionFileError((*place, "quorum"), "the meeting's quorum applies to every vote")
     fields = {key: value for key, value in table.items() if key not in _VOTE_FIELDS}
+    if "groups" in fields:
+        reason = "in a meeting, every vote is for all its groups; name members in excluded instead"
+        raise ElectionFileError((*place, "groups"), reason)
     if "sealed" in fields:
         raise ElectionFileError((*place, "sealed"), "in a meeting, write secret = true")
     try:

@@ -16,6 +16,7 @@ from quorate_office.roll.cards import unended_meetings
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.electorates.announced import Electorate, open_electorates
 from quorate_office.roll.electorates.secret import find_secret
+from quorate_office.roll.electorates.sets import whole_electorate
 from quorate_office.roll.electorates.upkeep import replace_lasting
 from quorate_office.roll.intents import changing
 from quorate_office.roll.latecomers import CURRENT_STATES
@@ -95,9 +96,13 @@ def replace_unused_codes(client: Client, codes: CodeList) -> list[str]:
         return any(voter.name not in turnout.voted for turnout in their_elections)
 
     logins = [voter.name for voter in _replace(client, codes, is_unused)]
+    renewed = set[bytes]()
     for electorate in electorates:
-        if find_secret(codes, electorate.id):  # otherwise its codes were never in this folder
-            logins += electorate.replace_unused_codes()
+        # Without the secret, its codes were never in this folder.
+        if electorate.id not in renewed and find_secret(codes, electorate.id):
+            whole = whole_electorate(electorate)
+            logins += whole.replace_unused_codes()
+            renewed.update(part.id for part in whole.parts)
     return list(dict.fromkeys(logins))
 
 

@@ -102,13 +102,13 @@ def announce(  # noqa: PLR0913 - the officer's answers
             result = ActionResult(ActionOutcome.DRAFT_CHANGED)
         else:
             if makes_key:
-                key = _make_key(client, setup, held_election, passphrase)
+                key = create_key(client, setup, held_election, passphrase)
             else:
-                key = _saved_key(setup)
+                key = saved_key(setup)
             with key.unlock(passphrase) as officer:
                 definition, result = _freeze(client, setup, held_election, officer, progress)
                 if result.outcome == ActionOutcome.DONE:
-                    accepts, checked = _sign(officer, definition)
+                    accepts, checked = sign(officer, definition)
                     result = _submit(client, setup, definition, accepts, checked)
     if result.outcome != ActionOutcome.DONE:
         return Announcement(result, definition)
@@ -163,7 +163,7 @@ def make_key(client: Client, setup: SetupFolder, passphrase: str) -> KeyFile:
         _, held_election = _check(client, setup)
         if held_election is None:
             raise local_error(f"{setup.file}: its trustees make the keys", code="key-not-held")
-        backup = _make_key(client, setup, held_election, passphrase).read()
+        backup = create_key(client, setup, held_election, passphrase).read()
     unlock_file(backup, passphrase)  # somebody else may have made it, with other words
     return backup
 
@@ -359,7 +359,7 @@ def _names_other_voters(
     return named != {entry.name for entry in client.list_entries(frozen.electorate_id)}
 
 
-def _make_key(
+def create_key(
     client: Client, setup: SetupFolder, written: WrittenElection, passphrase: str
 ) -> ElectionKey:
     """Return the officer's key. It is made under `passphrase` if there is none yet."""
@@ -383,7 +383,8 @@ def _refuse_second_key(setup: SetupFolder) -> None:
         )
 
 
-def _saved_key(setup: SetupFolder) -> ElectionKey:
+def saved_key(setup: SetupFolder) -> ElectionKey:
+    """Return the officer's key, which must have been made already."""
     _refuse_second_key(setup)
     if (key := setups.key_of(setup)) is None:
         raise local_error(f"{setup.file}: save the backup first", code="key-unsaved")
@@ -503,7 +504,7 @@ def _preview(client: Client, setup: SetupFolder, written: WrittenElection) -> De
     return client.define_sealed(written, draft.election_id, setup.keys(draft), voters=voters)
 
 
-def _sign(
+def sign(
     officer: session.TrusteeSession, definition: Definition
 ) -> tuple[Sequence[Accept], Sequence[Signed]]:
     """Accept and check a definition as its only trustee."""

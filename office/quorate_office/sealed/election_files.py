@@ -1,7 +1,7 @@
-"""Sealed elections' files in an officer's folder: naming, saving and finding them."""
+"""Naming, saving and finding the files of sealed elections and sets in an officer's folder."""
 
 import re
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from pathlib import Path
 
 import tomli_w
@@ -12,6 +12,7 @@ from quorate_client.files.io import read_file, read_toml
 from quorate_office.election_toml import ACCESS_FIELDS, SEALED_FIELDS, Table, read_election_file
 from quorate_office.sealed.setup_folder import SetupFolder, put_document
 from quorate_proto.signing.encoding import digest
+from quorate_proto.v1.election_pb2 import Election
 from quorate_record.trustees.files import MAX_BYTES, Accepted, Checked, PublicKeys
 
 MAX_FILES = 100
@@ -55,7 +56,9 @@ def save_election(folder: Path, name: str, table: Table, *, file: str = "") -> P
 def _settings_to_keep(setup: SetupFolder, new_table: Table) -> Table:
     """Return the settings of an election's file that the desk's form lacks."""
     old_table = read_toml(setup.file)
-    old_election, _ = setup.election()
+    if new_table.get("sealed") is False:  # a set has a file either way
+        return {}
+    old_election = setup.written()
     keys = set(_ONLY_IN_FILES)
     if old_election.definition.uses_weights:
         keys.discard("small")  # the form asks for it then
@@ -67,16 +70,22 @@ def _settings_to_keep(setup: SetupFolder, new_table: Table) -> Table:
 
 
 def unannounced_elections(folder: Path, announced: Collection[str]) -> Sequence[tuple[str, str]]:
-    """Return the file and the name of each sealed election that is not announced yet."""
+    """Return the file and the name of each sealed election or set that is not announced yet."""
     elections = list[tuple[str, str]]()
     for path in sorted(folder.glob(f"*{FILE_SUFFIX}"))[:MAX_FILES]:
         try:
             written = read_election_file(path)
         except LocalError:
             continue  # not an election file, or being edited
-        if written.sealed is not None and written.name not in announced:
+        has_file = written.sealed is not None or written.is_set
+        if has_file and written.name not in announced:
             elections.append((path.name, written.name))
     return elections
+
+
+def announced_names(elections: Iterable[Election]) -> set[str]:
+    """Return the names of these elections and of their sets, for `unannounced_elections`."""
+    return {name for election in elections for name in (election.name, election.part_of) if name}
 
 
 def load_setup(folder: Path, file: str) -> tuple[SetupFolder, WrittenElection]:
@@ -84,8 +93,7 @@ def load_setup(folder: Path, file: str) -> tuple[SetupFolder, WrittenElection]:
     if Path(file).name != file or not file.endswith(FILE_SUFFIX):
         raise local_error(f"{file}: is no election's file", code="setup-unknown", file=file)
     setup = SetupFolder(folder / file)
-    written, _ = setup.election()
-    return setup, written
+    return setup, setup.written()
 
 
 def save_trustee_file(folder: Path, name: str, content: bytes, *, hosted: bool = False) -> Path:

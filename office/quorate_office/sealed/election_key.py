@@ -14,7 +14,7 @@ import re
 import secrets
 from collections.abc import Generator
 from contextlib import ExitStack, contextmanager, suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import NamedTuple, Self
@@ -76,9 +76,13 @@ class WantedKey(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class ElectionKey:
-    """One election's key file, which need not exist."""
+    """One election's key file, which need not exist.
+
+    A set has one file. Its seed gives each part other keys, and its log has a section for each.
+    """
 
     path: Path
+    part_id: bytes = b""
 
     @classmethod
     def at(cls, folder: Path, election_id: bytes) -> Self:
@@ -96,6 +100,10 @@ class ElectionKey:
             if not local.exists and noted.path.parent.is_dir() and not is_other_desk:
                 return noted
         return local
+
+    def for_part(self, election_id: bytes) -> Self:
+        """Return a set's key as that of one part."""
+        return replace(self, part_id=election_id)
 
     @property
     def exists(self) -> bool:
@@ -176,7 +184,12 @@ class ElectionKey:
         """Yield the private keys, with the signing log locked. Raises LocalError."""
         file = self.read()
         with self._signing_log() as signing_log:
-            yield TrusteeSession(unlock_file(file, passphrase), file.election_id, signing_log)
+            keys = unlock_file(file, passphrase)
+            if self.part_id:
+                part_log = signing_log.section(self.part_id.hex())
+                yield TrusteeSession(derive_keys(keys.seed, self.part_id), self.part_id, part_log)
+            else:
+                yield TrusteeSession(keys, file.election_id, signing_log)
 
     def delete(self) -> bool:
         """Delete the key and all beside it. Return whether there was a key. Raises LocalError."""

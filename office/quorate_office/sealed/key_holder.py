@@ -13,20 +13,24 @@ from quorate_client import (
     ActionOutcome,
     ActionResult,
     Client,
+    ElectionSet,
+    ElectionState,
     NotDone,
     SealedElection,
     SealedStage,
 )
 from quorate_client.errors import local_error
+from quorate_office.election_sets import find_set, find_whole, require_announced
 from quorate_office.refusal import require_no_paper_awaited
 from quorate_office.roll.electorates.writing import Progress
 from quorate_office.sealed import actions
-from quorate_office.sealed.election_key import ElectionKey
+from quorate_office.sealed.election_key import ElectionKey, WantedKey
 from quorate_office.sealed.key_records import record_opening
 from quorate_office.sealed.opening import agreed_record
 from quorate_office.sealed.restored import require_resumed
 from quorate_office.sealed.setups import find_sealed
 from quorate_office.store.locks import is_shared
+from quorate_proto.v1.election_pb2 import Election
 from quorate_record.audit.outcome import count_record
 from quorate_record.audit.report import format_utc
 from quorate_record.formats import archive
@@ -48,7 +52,12 @@ _PUBLISHED = {SealedStage.PROVISIONAL, SealedStage.FINAL}
 
 
 def find_held(client: Client, folder: Path, name: str) -> tuple[SealedElection, ElectionKey]:
-    """Return an election whose key the officer holds, and the key's place. Raises LocalError."""
+    """Return an election whose key the officer holds, and the key's place. Raises LocalError.
+
+    For a set, that is its first part that has no published result, if there is one.
+    """
+    if election_set := find_set(client, name):
+        return _find_held_part(client, folder, name, election_set)
     election = find_sealed(client, name)
     if election.definition.meeting:
         problem = f"{name}: is a meeting's vote; count it with `quorate meeting close`"
@@ -57,6 +66,41 @@ def find_held(client: Client, folder: Path, name: str) -> tuple[SealedElection, 
         problem = f"{name}: its trustees open the ballots, with `quorate trustee open`"
         raise local_error(problem, code="key-not-held")
     return election, ElectionKey.find(folder, election.definition.election_id)
+
+
+def _find_held_part(
+    client: Client, folder: Path, name: str, election_set: ElectionSet
+) -> tuple[SealedElection, ElectionKey]:
+    if name == election_set.name:
+        require_announced(election_set)
+        parts = _unpublished(election_set) or election_set.standing or election_set.parts
+        name = parts[0].name if parts else name
+    election = find_sealed(client, name)
+    key = ElectionKey.find(folder, election_set.terms.set_id)
+    return election, key.for_part(election.definition.election_id)
+
+
+def _unpublished(election_set: ElectionSet) -> list[Election]:
+    return [part for part in election_set.standing if part.state != ElectionState.PUBLISHED]
+
+
+def is_key_spent(client: Client, election_set: ElectionSet) -> bool:
+    """Return whether every part of a set is confirmed, annulled or deleted."""
+    if election_set.unannounced or _unpublished(election_set):
+        return False
+    return all(
+        part.HasField("delete_time") or find_sealed(client, part.name).stage == SealedStage.FINAL
+        for part in election_set.standing
+    )
+
+
+def wanted_key(client: Client, name: str) -> WantedKey:
+    """Return the key that a backup must hold for an election, a set or a part. Raises NotFound."""
+    election_set = find_set(client, name)
+    if election_set is None:
+        return WantedKey.of(find_sealed(client, name).definition)
+    terms = election_set.terms
+    return WantedKey(terms.set_id, terms.signing_key, election_set.name, client.officer_name())
 
 
 def open_and_publish(  # noqa: PLR0913 - the officer's answers
@@ -72,6 +116,9 @@ def open_and_publish(  # noqa: PLR0913 - the officer's answers
 
     The outcome is ELECTION_OPEN until voting has ended. Raises LocalError and NotDone.
     """
+    if election_set := find_whole(client, name):
+        count = partial(open_and_publish, client, folder, never_opened=never_opened)
+        return _count_parts(client, election_set, partial(count, passphrase=passphrase), progress)
     progress(0, COUNT_STEPS)
     election, key = find_held(client, folder, name)
     election = await_board(client, election)
@@ -88,6 +135,28 @@ def open_and_publish(  # noqa: PLR0913 - the officer's answers
             open_ballots(client, folders, election, trustee, never_opened=never_opened)
     progress(2, COUNT_STEPS)
     return check_and_publish(client, election)
+
+
+def _count_parts(
+    client: Client,
+    election_set: ElectionSet,
+    count: Callable[[str], ActionResult],
+    progress: Progress,
+) -> ActionResult:
+    """Count and publish the parts that have no result yet. None begins while any awaits paper."""
+    require_announced(election_set)
+    if not election_set.standing:
+        reason = election_set.as_election().annulled_because
+        return ActionResult(ActionOutcome.ELECTION_ANNULLED, reason)
+    parts = _unpublished(election_set)
+    for part in parts:
+        require_no_paper_awaited(client, part.name)
+    for done, part in enumerate(parts):
+        progress(done, len(parts))
+        result = count(part.name)
+        if result.outcome != ActionOutcome.DONE:
+            return result
+    return ActionResult(ActionOutcome.DONE)
 
 
 def await_board(client: Client, election: SealedElection) -> SealedElection:

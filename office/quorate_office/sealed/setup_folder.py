@@ -123,13 +123,23 @@ class SetupFolder:
                 raise local_error(busy, code="setup-busy")
             yield
 
+    def written(self) -> WrittenElection:
+        """Read the file of a sealed election, or of any set. Raises LocalError."""
+        written = read_election_file(self.file)
+        if written.sealed is None and not written.is_set:
+            raise self._not_sealed()
+        return with_list_unit(written, self.codes)
+
     def election(self) -> tuple[WrittenElection, SealedTerms]:
         """Read the election's file. Raises LocalError, also if its ballots are not sealed."""
-        written = read_election_file(self.file)
+        written = self.written()
         if written.sealed is None:
-            problem = f"{self.file}: its ballots are not sealed"
-            raise local_error(problem, code="not-sealed", name=self.file.name)
-        return with_list_unit(written, self.codes), written.sealed
+            raise self._not_sealed()
+        return written, written.sealed
+
+    def _not_sealed(self) -> LocalError:
+        problem = f"{self.file}: its ballots are not sealed"
+        return local_error(problem, code="not-sealed", name=self.file.name)
 
     def file_hash(self) -> str:
         """Return the hash of the election's file, or "" if it cannot be read."""

@@ -32,6 +32,7 @@ from quorate_client.errors import local_error
 from quorate_client.validation import from_microseconds
 from quorate_common.messages import Message
 from quorate_counting.pitfalls import find_pitfalls
+from quorate_office.election_sets import election_or_set
 from quorate_office.roll import named_voters
 from quorate_office.roll.directory import Member
 from quorate_office.roll.electorates.secret import stored_ids
@@ -239,9 +240,9 @@ def is_announced(client: Client, definition: Definition | None) -> bool:
 
 
 def is_taken(client: Client, name: str) -> bool:
-    """Return whether an election has this name."""
+    """Return whether an election or a set has this name."""
     try:
-        client.get_election(name)
+        election_or_set(client, name)
     except NotFound:
         return False
     return True

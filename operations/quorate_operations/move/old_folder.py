@@ -9,7 +9,7 @@ from typing import TypeVar
 from quorate_client import Client, ElectionState, MeetingState, NotDone, Profile, event_loop
 from quorate_office.elections import practice
 from quorate_office.meetings.rehearsal import end_practice
-from quorate_office.sealed.election_files import unannounced_elections
+from quorate_office.sealed.election_files import announced_names, unannounced_elections
 from quorate_office.sealed.election_key import FOLDER as KEYS
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_operations.backups.keys import ensure_backup_key
@@ -88,8 +88,7 @@ def _describe_unfinished(client: Client, folder: Path) -> Iterator[str]:
         advice = "publish and confirm" if election.sealed else "publish"
         yield f"the election {election.name!r} (let it end and {advice} its result, or annul it)"
 
-    announced = {election.name for election in elections}
-    for file, name in unannounced_elections(folder, announced):
+    for file, name in unannounced_elections(folder, announced_names(elections)):
         setup = SetupFolder(folder / file)
         if setup.definition() and not practice.is_practice(setup.election()[0].definition.groups):
             yield f"the secret ballot {name!r} (hold it, or give up its preparation)"

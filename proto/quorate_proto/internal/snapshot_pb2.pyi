@@ -59,6 +59,7 @@ class SnapshotRecord(_message.Message):
     ROLL_CALL_FIELD_NUMBER: _builtins.int
     RESTORE_FIELD_NUMBER: _builtins.int
     REMOVAL_FIELD_NUMBER: _builtins.int
+    ELECTION_SET_FIELD_NUMBER: _builtins.int
     roster: _builtins.bytes
     """since version 4: a Roster (command.proto)"""
     roll_row: _builtins.bytes
@@ -145,8 +146,10 @@ class SnapshotRecord(_message.Message):
 
     @_builtins.property
     def removal(self) -> Global___RemovalState:
-        """since version 9"""
+        """since version 9, as is the next"""
 
+    @_builtins.property
+    def election_set(self) -> Global___SetState: ...
     def __init__(
         self,
         *,
@@ -183,12 +186,13 @@ class SnapshotRecord(_message.Message):
         roll_call: Global___AnswerChunk | None = ...,
         restore: Global___RestoreState | None = ...,
         removal: Global___RemovalState | None = ...,
+        election_set: Global___SetState | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "answers", b"answers", "clock", b"clock", "creators", b"creators", "draft", b"draft", "election", b"election", "electorate", b"electorate", "footer", b"footer", "forgotten", b"forgotten", "former", b"former", "freeze", b"freeze", "header", b"header", "kind", b"kind", "late", b"late", "meeting", b"meeting", "meeting_part", b"meeting_part", "participation", b"participation", "profile", b"profile", "relay", b"relay", "removal", b"removal", "replaced", b"replaced", "restore", b"restore", "retention_s", b"retention_s", "retired_electorate", b"retired_electorate", "roll_call", b"roll_call", "roll_row", b"roll_row", "roster", b"roster", "signed_roll", b"signed_roll", "signer", b"signer", "store", b"store", "store_chunk", b"store_chunk", "store_part", b"store_part", "voter", b"voter", "withdrawal", b"withdrawal"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "answers", b"answers", "clock", b"clock", "creators", b"creators", "draft", b"draft", "election", b"election", "election_set", b"election_set", "electorate", b"electorate", "footer", b"footer", "forgotten", b"forgotten", "former", b"former", "freeze", b"freeze", "header", b"header", "kind", b"kind", "late", b"late", "meeting", b"meeting", "meeting_part", b"meeting_part", "participation", b"participation", "profile", b"profile", "relay", b"relay", "removal", b"removal", "replaced", b"replaced", "restore", b"restore", "retention_s", b"retention_s", "retired_electorate", b"retired_electorate", "roll_call", b"roll_call", "roll_row", b"roll_row", "roster", b"roster", "signed_roll", b"signed_roll", "signer", b"signer", "store", b"store", "store_chunk", b"store_chunk", "store_part", b"store_part", "voter", b"voter", "withdrawal", b"withdrawal"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "answers", b"answers", "clock", b"clock", "creators", b"creators", "draft", b"draft", "election", b"election", "electorate", b"electorate", "footer", b"footer", "forgotten", b"forgotten", "former", b"former", "freeze", b"freeze", "header", b"header", "kind", b"kind", "late", b"late", "meeting", b"meeting", "meeting_part", b"meeting_part", "participation", b"participation", "profile", b"profile", "relay", b"relay", "removal", b"removal", "replaced", b"replaced", "restore", b"restore", "retention_s", b"retention_s", "retired_electorate", b"retired_electorate", "roll_call", b"roll_call", "roll_row", b"roll_row", "roster", b"roster", "signed_roll", b"signed_roll", "signer", b"signer", "store", b"store", "store_chunk", b"store_chunk", "store_part", b"store_part", "voter", b"voter", "withdrawal", b"withdrawal"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "answers", b"answers", "clock", b"clock", "creators", b"creators", "draft", b"draft", "election", b"election", "election_set", b"election_set", "electorate", b"electorate", "footer", b"footer", "forgotten", b"forgotten", "former", b"former", "freeze", b"freeze", "header", b"header", "kind", b"kind", "late", b"late", "meeting", b"meeting", "meeting_part", b"meeting_part", "participation", b"participation", "profile", b"profile", "relay", b"relay", "removal", b"removal", "replaced", b"replaced", "restore", b"restore", "retention_s", b"retention_s", "retired_electorate", b"retired_electorate", "roll_call", b"roll_call", "roll_row", b"roll_row", "roster", b"roster", "signed_roll", b"signed_roll", "signer", b"signer", "store", b"store", "store_chunk", b"store_chunk", "store_part", b"store_part", "voter", b"voter", "withdrawal", b"withdrawal"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
-    _WhichOneofReturnType_kind: _TypeAlias = _typing.Literal["header", "clock", "voter", "election", "participation", "footer", "late", "creators", "withdrawal", "roster", "acts", "draft", "answers", "profile", "replaced", "signer", "signed_roll", "roll_row", "freeze", "former", "relay", "meeting", "meeting_part", "retention_s", "forgotten", "store", "store_chunk", "store_part", "electorate", "retired_electorate", "roll_call", "restore", "removal"]  # noqa: Y015
+    _WhichOneofReturnType_kind: _TypeAlias = _typing.Literal["header", "clock", "voter", "election", "participation", "footer", "late", "creators", "withdrawal", "roster", "acts", "draft", "answers", "profile", "replaced", "signer", "signed_roll", "roll_row", "freeze", "former", "relay", "meeting", "meeting_part", "retention_s", "forgotten", "store", "store_chunk", "store_part", "electorate", "retired_electorate", "roll_call", "restore", "removal", "election_set"]  # noqa: Y015
     _WhichOneofArgType_kind: _TypeAlias = _typing.Literal["kind", b"kind"]  # noqa: Y015
     def WhichOneof(self, oneof_group: _WhichOneofArgType_kind) -> _WhichOneofReturnType_kind | None: ...
 
@@ -1948,6 +1952,31 @@ class RemovalState(_message.Message):
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___RemovalState: _TypeAlias = RemovalState  # noqa: Y015
+
+@_typing.final
+class SetState(_message.Message):
+    """A set of elections."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    NAME_FIELD_NUMBER: _builtins.int
+    TERMS_FIELD_NUMBER: _builtins.int
+    name: _builtins.str
+    terms: _builtins.bytes
+    """canonical JSON; see quorate.v1.GetSetResponse"""
+    def __init__(
+        self,
+        *,
+        name: _builtins.str = ...,
+        terms: _builtins.bytes = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["name", b"name", "terms", b"terms"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___SetState: _TypeAlias = SetState  # noqa: Y015
 
 @_typing.final
 class SignerState(_message.Message):

@@ -37,6 +37,7 @@ _LOGIN = tag("login-key")
 _BALLOT = tag("ballot-key")
 _LOOKUP = tag("code-lookup")
 _CARD = tag("card-code")
+_PART = tag("part-code")
 
 
 class Seeds(NamedTuple):
@@ -155,6 +156,14 @@ def derive_card_code(holder_code: str, card: int) -> str:
     `holder_code` is as `read_code` returns it. The card's code reveals nothing of it.
     """
     return make_code(digest(_CARD + holder_code[:-1].encode() + u64(card))[:RANDOM_BYTES])
+
+
+def derive_part_code(code: str, electorate_id: bytes) -> str:
+    """Return the code whose keys a member has in one part of a set, from their code for the set.
+
+    `code` is as `read_code` returns it. The part's code reveals nothing of it, or of other parts'.
+    """
+    return make_code(digest(_PART + code[:-1].encode() + electorate_id)[:RANDOM_BYTES])
 
 
 def normalize_name(name: str) -> str:

@@ -25,7 +25,7 @@ _sym_db = _symbol_database.Default()
 from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1bquorate_proto/v1/auth.proto\x12\nquorate.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"Y\n\x13GetChallengeRequest\x12\x12\n\nvoter_name\x18\x01 \x01(\t\x12\x13\n\x0b\x63ode_lookup\x18\x02 \x01(\x0c\x12\x19\n\x11knows_electorates\x18\x03 \x01(\x08\"x\n\x14GetChallengeResponse\x12\x11\n\tchallenge\x18\x01 \x01(\x0c\x12\x12\n\nvoter_name\x18\x02 \x01(\t\x12\x14\n\x0c\x64isplay_name\x18\x03 \x01(\t\x12\x0f\n\x07\x63luster\x18\x04 \x01(\x0c\x12\x12\n\nelectorate\x18\x05 \x01(\x0c\"c\n\x13\x41uthenticateRequest\x12\x12\n\nvoter_name\x18\x01 \x01(\t\x12\x11\n\tsignature\x18\x02 \x01(\x0c\x12\x11\n\tchallenge\x18\x03 \x01(\x0c\x12\x12\n\nelectorate\x18\x04 \x01(\x0c\"V\n\x14\x41uthenticateResponse\x12\r\n\x05token\x18\x01 \x01(\x0c\x12/\n\x0b\x65xpire_time\x18\x02 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\"4\n\x11GetMyEntryRequest\x12\r\n\x05token\x18\x01 \x01(\x0c\x12\x10\n\x08\x65lection\x18\x02 \x01(\t\"\x8e\x01\n\x12GetMyEntryResponse\x12\r\n\x05group\x18\x01 \x01(\t\x12\x0e\n\x06weight\x18\x02 \x01(\r\x12\x0e\n\x06number\x18\x03 \x01(\x04\x12\x11\n\tkey_pairs\x18\x04 \x01(\r\x12\x11\n\tlogin_key\x18\x05 \x01(\x0c\x12\x12\n\nballot_key\x18\x06 \x01(\x0c\x12\x0f\n\x07\x63luster\x18\x07 \x01(\x0c\"r\n\x14ReplaceMyKeysRequest\x12\x0e\n\x06number\x18\x01 \x01(\x04\x12\x0f\n\x07version\x18\x02 \x01(\x04\x12\x11\n\tlogin_key\x18\x03 \x01(\x0c\x12\x12\n\nballot_key\x18\x04 \x01(\x0c\x12\x12\n\nsignatures\x18\x05 \x03(\x0c\"J\n\x15ReplaceMyKeysResponse\x12\x31\n\x07outcome\x18\x01 \x01(\x0e\x32 .quorate.v1.ReplaceMyKeysOutcome\"d\n\x13GetReadTokenRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x10\n\x08\x65lection\x18\x02 \x01(\x0c\x12\r\n\x05token\x18\x03 \x01(\x0c\x12\x0b\n\x03key\x18\x04 \x01(\x0c\x12\x11\n\tsignature\x18\x05 \x01(\x0c\"*\n\x14GetReadTokenResponse\x12\x12\n\nread_token\x18\x01 \x01(\x0c*\xbd\x03\n\x14ReplaceMyKeysOutcome\x12\'\n#REPLACE_MY_KEYS_OUTCOME_UNSPECIFIED\x10\x00\x12$\n REPLACE_MY_KEYS_OUTCOME_REPLACED\x10\x01\x12*\n&REPLACE_MY_KEYS_OUTCOME_NUMBER_UNKNOWN\x10\x02\x12)\n%REPLACE_MY_KEYS_OUTCOME_VERSION_WRONG\x10\x03\x12)\n%REPLACE_MY_KEYS_OUTCOME_TOO_MANY_KEYS\x10\x04\x12.\n*REPLACE_MY_KEYS_OUTCOME_PUBLIC_KEY_INVALID\x10\x05\x12%\n!REPLACE_MY_KEYS_OUTCOME_KEY_TAKEN\x10\x06\x12-\n)REPLACE_MY_KEYS_OUTCOME_SIGNATURE_INVALID\x10\x07\x12%\n!REPLACE_MY_KEYS_OUTCOME_ROLL_FULL\x10\x08\x12\'\n#REPLACE_MY_KEYS_OUTCOME_ROLL_FROZEN\x10\t2\xa9\x03\n\x0b\x41uthService\x12Q\n\x0cGetChallenge\x12\x1f.quorate.v1.GetChallengeRequest\x1a .quorate.v1.GetChallengeResponse\x12Q\n\x0c\x41uthenticate\x12\x1f.quorate.v1.AuthenticateRequest\x1a .quorate.v1.AuthenticateResponse\x12K\n\nGetMyEntry\x12\x1d.quorate.v1.GetMyEntryRequest\x1a\x1e.quorate.v1.GetMyEntryResponse\x12T\n\rReplaceMyKeys\x12 .quorate.v1.ReplaceMyKeysRequest\x1a!.quorate.v1.ReplaceMyKeysResponse\x12Q\n\x0cGetReadToken\x12\x1f.quorate.v1.GetReadTokenRequest\x1a .quorate.v1.GetReadTokenResponseB\x16Z\x14quorate/v1;quoratev1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1bquorate_proto/v1/auth.proto\x12\nquorate.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"Y\n\x13GetChallengeRequest\x12\x12\n\nvoter_name\x18\x01 \x01(\t\x12\x13\n\x0b\x63ode_lookup\x18\x02 \x01(\x0c\x12\x19\n\x11knows_electorates\x18\x03 \x01(\x08\"\x9b\x01\n\x14GetChallengeResponse\x12\x11\n\tchallenge\x18\x01 \x01(\x0c\x12\x12\n\nvoter_name\x18\x02 \x01(\t\x12\x14\n\x0c\x64isplay_name\x18\x03 \x01(\t\x12\x0f\n\x07\x63luster\x18\x04 \x01(\x0c\x12\x12\n\nelectorate\x18\x05 \x01(\x0c\x12!\n\x06my_set\x18\x06 \x01(\x0b\x32\x11.quorate.v1.MySet\"T\n\x05MySet\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\r\n\x05terms\x18\x02 \x01(\x0c\x12\x13\n\x0b\x65lectorates\x18\x03 \x03(\x0c\x12\x19\n\x11other_electorates\x18\x04 \x03(\x0c\"c\n\x13\x41uthenticateRequest\x12\x12\n\nvoter_name\x18\x01 \x01(\t\x12\x11\n\tsignature\x18\x02 \x01(\x0c\x12\x11\n\tchallenge\x18\x03 \x01(\x0c\x12\x12\n\nelectorate\x18\x04 \x01(\x0c\"V\n\x14\x41uthenticateResponse\x12\r\n\x05token\x18\x01 \x01(\x0c\x12/\n\x0b\x65xpire_time\x18\x02 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\"4\n\x11GetMyEntryRequest\x12\r\n\x05token\x18\x01 \x01(\x0c\x12\x10\n\x08\x65lection\x18\x02 \x01(\t\"\x8e\x01\n\x12GetMyEntryResponse\x12\r\n\x05group\x18\x01 \x01(\t\x12\x0e\n\x06weight\x18\x02 \x01(\r\x12\x0e\n\x06number\x18\x03 \x01(\x04\x12\x11\n\tkey_pairs\x18\x04 \x01(\r\x12\x11\n\tlogin_key\x18\x05 \x01(\x0c\x12\x12\n\nballot_key\x18\x06 \x01(\x0c\x12\x0f\n\x07\x63luster\x18\x07 \x01(\x0c\"r\n\x14ReplaceMyKeysRequest\x12\x0e\n\x06number\x18\x01 \x01(\x04\x12\x0f\n\x07version\x18\x02 \x01(\x04\x12\x11\n\tlogin_key\x18\x03 \x01(\x0c\x12\x12\n\nballot_key\x18\x04 \x01(\x0c\x12\x12\n\nsignatures\x18\x05 \x03(\x0c\"J\n\x15ReplaceMyKeysResponse\x12\x31\n\x07outcome\x18\x01 \x01(\x0e\x32 .quorate.v1.ReplaceMyKeysOutcome\"d\n\x13GetReadTokenRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x10\n\x08\x65lection\x18\x02 \x01(\x0c\x12\r\n\x05token\x18\x03 \x01(\x0c\x12\x0b\n\x03key\x18\x04 \x01(\x0c\x12\x11\n\tsignature\x18\x05 \x01(\x0c\"*\n\x14GetReadTokenResponse\x12\x12\n\nread_token\x18\x01 \x01(\x0c*\xbd\x03\n\x14ReplaceMyKeysOutcome\x12\'\n#REPLACE_MY_KEYS_OUTCOME_UNSPECIFIED\x10\x00\x12$\n REPLACE_MY_KEYS_OUTCOME_REPLACED\x10\x01\x12*\n&REPLACE_MY_KEYS_OUTCOME_NUMBER_UNKNOWN\x10\x02\x12)\n%REPLACE_MY_KEYS_OUTCOME_VERSION_WRONG\x10\x03\x12)\n%REPLACE_MY_KEYS_OUTCOME_TOO_MANY_KEYS\x10\x04\x12.\n*REPLACE_MY_KEYS_OUTCOME_PUBLIC_KEY_INVALID\x10\x05\x12%\n!REPLACE_MY_KEYS_OUTCOME_KEY_TAKEN\x10\x06\x12-\n)REPLACE_MY_KEYS_OUTCOME_SIGNATURE_INVALID\x10\x07\x12%\n!REPLACE_MY_KEYS_OUTCOME_ROLL_FULL\x10\x08\x12\'\n#REPLACE_MY_KEYS_OUTCOME_ROLL_FROZEN\x10\t2\xa9\x03\n\x0b\x41uthService\x12Q\n\x0cGetChallenge\x12\x1f.quorate.v1.GetChallengeRequest\x1a .quorate.v1.GetChallengeResponse\x12Q\n\x0c\x41uthenticate\x12\x1f.quorate.v1.AuthenticateRequest\x1a .quorate.v1.AuthenticateResponse\x12K\n\nGetMyEntry\x12\x1d.quorate.v1.GetMyEntryRequest\x1a\x1e.quorate.v1.GetMyEntryResponse\x12T\n\rReplaceMyKeys\x12 .quorate.v1.ReplaceMyKeysRequest\x1a!.quorate.v1.ReplaceMyKeysResponse\x12Q\n\x0cGetReadToken\x12\x1f.quorate.v1.GetReadTokenRequest\x1a .quorate.v1.GetReadTokenResponseB\x16Z\x14quorate/v1;quoratev1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -33,28 +33,30 @@ _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'quorate_proto.v1.auth_pb2',
 if not _descriptor._USE_C_DESCRIPTORS:
   _globals['DESCRIPTOR']._loaded_options = None
   _globals['DESCRIPTOR']._serialized_options = b'Z\024quorate/v1;quoratev1'
-  _globals['_REPLACEMYKEYSOUTCOME']._serialized_start=1016
-  _globals['_REPLACEMYKEYSOUTCOME']._serialized_end=1461
+  _globals['_REPLACEMYKEYSOUTCOME']._serialized_start=1138
+  _globals['_REPLACEMYKEYSOUTCOME']._serialized_end=1583
   _globals['_GETCHALLENGEREQUEST']._serialized_start=76
   _globals['_GETCHALLENGEREQUEST']._serialized_end=165
-  _globals['_GETCHALLENGERESPONSE']._serialized_start=167
-  _globals['_GETCHALLENGERESPONSE']._serialized_end=287
-  _globals['_AUTHENTICATEREQUEST']._serialized_start=289
-  _globals['_AUTHENTICATEREQUEST']._serialized_end=388
-  _globals['_AUTHENTICATERESPONSE']._serialized_start=390
-  _globals['_AUTHENTICATERESPONSE']._serialized_end=476
-  _globals['_GETMYENTRYREQUEST']._serialized_start=478
-  _globals['_GETMYENTRYREQUEST']._serialized_end=530
-  _globals['_GETMYENTRYRESPONSE']._serialized_start=533
-  _globals['_GETMYENTRYRESPONSE']._serialized_end=675
-  _globals['_REPLACEMYKEYSREQUEST']._serialized_start=677
-  _globals['_REPLACEMYKEYSREQUEST']._serialized_end=791
-  _globals['_REPLACEMYKEYSRESPONSE']._serialized_start=793
-  _globals['_REPLACEMYKEYSRESPONSE']._serialized_end=867
-  _globals['_GETREADTOKENREQUEST']._serialized_start=869
-  _globals['_GETREADTOKENREQUEST']._serialized_end=969
-  _globals['_GETREADTOKENRESPONSE']._serialized_start=971
-  _globals['_GETREADTOKENRESPONSE']._serialized_end=1013
-  _globals['_AUTHSERVICE']._serialized_start=1464
-  _globals['_AUTHSERVICE']._serialized_end=1889
+  _globals['_GETCHALLENGERESPONSE']._serialized_start=168
+  _globals['_GETCHALLENGERESPONSE']._serialized_end=323
+  _globals['_MYSET']._serialized_start=325
+  _globals['_MYSET']._serialized_end=409
+  _globals['_AUTHENTICATEREQUEST']._serialized_start=411
+  _globals['_AUTHENTICATEREQUEST']._serialized_end=510
+  _globals['_AUTHENTICATERESPONSE']._serialized_start=512
+  _globals['_AUTHENTICATERESPONSE']._serialized_end=598
+  _globals['_GETMYENTRYREQUEST']._serialized_start=600
+  _globals['_GETMYENTRYREQUEST']._serialized_end=652
+  _globals['_GETMYENTRYRESPONSE']._serialized_start=655
+  _globals['_GETMYENTRYRESPONSE']._serialized_end=797
+  _globals['_REPLACEMYKEYSREQUEST']._serialized_start=799
+  _globals['_REPLACEMYKEYSREQUEST']._serialized_end=913
+  _globals['_REPLACEMYKEYSRESPONSE']._serialized_start=915
+  _globals['_REPLACEMYKEYSRESPONSE']._serialized_end=989
+  _globals['_GETREADTOKENREQUEST']._serialized_start=991
+  _globals['_GETREADTOKENREQUEST']._serialized_end=1091
+  _globals['_GETREADTOKENRESPONSE']._serialized_start=1093
+  _globals['_GETREADTOKENRESPONSE']._serialized_end=1135
+  _globals['_AUTHSERVICE']._serialized_start=1586
+  _globals['_AUTHSERVICE']._serialized_end=2011
 # @@protoc_insertion_point(module_scope)

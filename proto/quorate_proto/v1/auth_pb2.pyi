@@ -93,6 +93,7 @@ class GetChallengeResponse(_message.Message):
     DISPLAY_NAME_FIELD_NUMBER: _builtins.int
     CLUSTER_FIELD_NUMBER: _builtins.int
     ELECTORATE_FIELD_NUMBER: _builtins.int
+    MY_SET_FIELD_NUMBER: _builtins.int
     challenge: _builtins.bytes
     """32 bytes, good for a minute. Never signed as they are: see AuthenticateRequest.signature."""
     voter_name: _builtins.str
@@ -104,6 +105,12 @@ class GetChallengeResponse(_message.Message):
     """16 bytes by which the roll names its cluster"""
     electorate: _builtins.bytes
     """the id of the electorate that has the code, if the roll does not"""
+    @_builtins.property
+    def my_set(self) -> Global___MySet:
+        """Set if that is the electorate of a part of a set. The code then has other keys in each part; see
+        docs/security/sealed-format.md.
+        """
+
     def __init__(
         self,
         *,
@@ -112,14 +119,48 @@ class GetChallengeResponse(_message.Message):
         display_name: _builtins.str = ...,
         cluster: _builtins.bytes = ...,
         electorate: _builtins.bytes = ...,
+        my_set: Global___MySet | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["my_set", b"my_set"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["challenge", b"challenge", "cluster", b"cluster", "display_name", b"display_name", "electorate", b"electorate", "voter_name", b"voter_name"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["challenge", b"challenge", "cluster", b"cluster", "display_name", b"display_name", "electorate", b"electorate", "my_set", b"my_set", "voter_name", b"voter_name"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___GetChallengeResponse: _TypeAlias = GetChallengeResponse  # noqa: Y015
+
+@_typing.final
+class MySet(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    NAME_FIELD_NUMBER: _builtins.int
+    TERMS_FIELD_NUMBER: _builtins.int
+    ELECTORATES_FIELD_NUMBER: _builtins.int
+    OTHER_ELECTORATES_FIELD_NUMBER: _builtins.int
+    name: _builtins.str
+    terms: _builtins.bytes
+    """as in GetSetResponse"""
+    @_builtins.property
+    def electorates(self) -> _containers.RepeatedScalarFieldContainer[_builtins.bytes]:
+        """The electorates in which this code works, in the set's order. The member's others have another code."""
+
+    @_builtins.property
+    def other_electorates(self) -> _containers.RepeatedScalarFieldContainer[_builtins.bytes]: ...
+    def __init__(
+        self,
+        *,
+        name: _builtins.str = ...,
+        terms: _builtins.bytes = ...,
+        electorates: _abc.Iterable[_builtins.bytes] | None = ...,
+        other_electorates: _abc.Iterable[_builtins.bytes] | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["electorates", b"electorates", "name", b"name", "other_electorates", b"other_electorates", "terms", b"terms"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___MySet: _TypeAlias = MySet  # noqa: Y015
 
 @_typing.final
 class AuthenticateRequest(_message.Message):

@@ -342,6 +342,7 @@ class Election(_message.Message):
     CLOSE_WHEN_ALL_VOTED_FIELD_NUMBER: _builtins.int
     ALL_VOTED_FIELD_NUMBER: _builtins.int
     IS_DECISION_FIELD_NUMBER: _builtins.int
+    PART_OF_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     creator: _builtins.str
     state: Global___ElectionState.ValueType
@@ -369,6 +370,8 @@ class Election(_message.Message):
     """that has happened, at `end_time`"""
     is_decision: _builtins.bool
     """a roll call among named voters; see ListDecisions"""
+    part_of: _builtins.str
+    """the name of the set that it belongs to; see GetSet"""
     @_builtins.property
     def groups(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]: ...
     @_builtins.property
@@ -460,10 +463,11 @@ class Election(_message.Message):
         close_when_all_voted: _builtins.bool = ...,
         all_voted: _builtins.bool = ...,
         is_decision: _builtins.bool = ...,
+        part_of: _builtins.str = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["announce_time", b"announce_time", "corrections", b"corrections", "delete_time", b"delete_time", "end_time", b"end_time", "expire_time", b"expire_time", "finish_time", b"finish_time", "open_time", b"open_time", "paper", b"paper", "restore", b"restore", "turnout", b"turnout"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["all_voted", b"all_voted", "announce_time", b"announce_time", "annulled_because", b"annulled_because", "choices", b"choices", "close_when_all_voted", b"close_when_all_voted", "corrections", b"corrections", "creator", b"creator", "definition_hash", b"definition_hash", "delete_time", b"delete_time", "electorate", b"electorate", "end_time", b"end_time", "expire_time", b"expire_time", "finish_time", b"finish_time", "groups", b"groups", "is_decision", b"is_decision", "meeting", b"meeting", "members_only", b"members_only", "name", b"name", "named_voters", b"named_voters", "open_time", b"open_time", "paper", b"paper", "restore", b"restore", "roll_call", b"roll_call", "sealed", b"sealed", "state", b"state", "title", b"title", "turnout", b"turnout", "warning_codes", b"warning_codes", "warnings", b"warnings", "withdrawn", b"withdrawn"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["all_voted", b"all_voted", "announce_time", b"announce_time", "annulled_because", b"annulled_because", "choices", b"choices", "close_when_all_voted", b"close_when_all_voted", "corrections", b"corrections", "creator", b"creator", "definition_hash", b"definition_hash", "delete_time", b"delete_time", "electorate", b"electorate", "end_time", b"end_time", "expire_time", b"expire_time", "finish_time", b"finish_time", "groups", b"groups", "is_decision", b"is_decision", "meeting", b"meeting", "members_only", b"members_only", "name", b"name", "named_voters", b"named_voters", "open_time", b"open_time", "paper", b"paper", "part_of", b"part_of", "restore", b"restore", "roll_call", b"roll_call", "sealed", b"sealed", "state", b"state", "title", b"title", "turnout", b"turnout", "warning_codes", b"warning_codes", "warnings", b"warnings", "withdrawn", b"withdrawn"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -1864,6 +1868,92 @@ class Round(_message.Message):
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___Round: _TypeAlias = Round  # noqa: Y015
+
+@_typing.final
+class GetSetRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    NAME_FIELD_NUMBER: _builtins.int
+    READ_TOKEN_FIELD_NUMBER: _builtins.int
+    name: _builtins.str
+    read_token: _builtins.bytes
+    """see AuthService.GetReadToken, which takes a set's name too"""
+    def __init__(
+        self,
+        *,
+        name: _builtins.str = ...,
+        read_token: _builtins.bytes = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["name", b"name", "read_token", b"read_token"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___GetSetRequest: _TypeAlias = GetSetRequest  # noqa: Y015
+
+@_typing.final
+class GetSetResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    @_typing.final
+    class ReadTokensEntry(_message.Message):
+        DESCRIPTOR: _descriptor.Descriptor
+
+        KEY_FIELD_NUMBER: _builtins.int
+        VALUE_FIELD_NUMBER: _builtins.int
+        key: _builtins.str
+        value: _builtins.bytes
+        def __init__(
+            self,
+            *,
+            key: _builtins.str = ...,
+            value: _builtins.bytes = ...,
+        ) -> None: ...
+        _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+        def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+        _ClearFieldArgType: _TypeAlias = _typing.Literal["key", b"key", "value", b"value"]  # noqa: Y015
+        def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+        def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+    NAME_FIELD_NUMBER: _builtins.int
+    TERMS_FIELD_NUMBER: _builtins.int
+    PARTS_FIELD_NUMBER: _builtins.int
+    UNANNOUNCED_FIELD_NUMBER: _builtins.int
+    READ_TOKENS_FIELD_NUMBER: _builtins.int
+    name: _builtins.str
+    terms: _builtins.bytes
+    """Canonical JSON: {"id", "key" if the parts are sealed, "parts": [{"definition", "electorate", "name"}], "title"}.
+    "definition" is the hash of a part's definition. See docs/security/sealed-format.md for the fingerprint.
+    """
+    @_builtins.property
+    def parts(self) -> _containers.RepeatedCompositeFieldContainer[Global___Election]:
+        """those that are elections, as GetElection has them, but without warnings"""
+
+    @_builtins.property
+    def unannounced(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
+        """the parts that still wait for their announcement"""
+
+    @_builtins.property
+    def read_tokens(self) -> _containers.ScalarMap[_builtins.str, _builtins.bytes]:
+        """of the parts that are for members only"""
+
+    def __init__(
+        self,
+        *,
+        name: _builtins.str = ...,
+        terms: _builtins.bytes = ...,
+        parts: _abc.Iterable[Global___Election] | None = ...,
+        unannounced: _abc.Iterable[_builtins.str] | None = ...,
+        read_tokens: _abc.Mapping[_builtins.str, _builtins.bytes] | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["name", b"name", "parts", b"parts", "read_tokens", b"read_tokens", "terms", b"terms", "unannounced", b"unannounced"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___GetSetResponse: _TypeAlias = GetSetResponse  # noqa: Y015
 
 @_typing.final
 class GetCreatorsRequest(_message.Message):

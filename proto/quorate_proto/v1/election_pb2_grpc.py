@@ -105,6 +105,11 @@ class ElectionServiceStub:
                 request_serializer=quorate__proto_dot_v1_dot_election__pb2.GetRoundsRequest.SerializeToString,
                 response_deserializer=quorate__proto_dot_v1_dot_election__pb2.GetRoundsResponse.FromString,
                 _registered_method=True)
+        self.GetSet = channel.unary_unary(
+                '/quorate.v1.ElectionService/GetSet',
+                request_serializer=quorate__proto_dot_v1_dot_election__pb2.GetSetRequest.SerializeToString,
+                response_deserializer=quorate__proto_dot_v1_dot_election__pb2.GetSetResponse.FromString,
+                _registered_method=True)
         self.GetCreators = channel.unary_unary(
                 '/quorate.v1.ElectionService/GetCreators',
                 request_serializer=quorate__proto_dot_v1_dot_election__pb2.GetCreatorsRequest.SerializeToString,
@@ -236,6 +241,14 @@ class ElectionServiceServicer:
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def GetSet(self, request, context):
+        """Returns a set of elections, by its name or by that of a part. NOT_FOUND if there is none. If it is for members
+        only, the read token of any part gives those of all.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def GetCreators(self, request, context):
         """Returns the groups that may create elections. The default is every voter.
         """
@@ -329,6 +342,11 @@ def add_ElectionServiceServicer_to_server(servicer, server):
                     servicer.GetRounds,
                     request_deserializer=quorate__proto_dot_v1_dot_election__pb2.GetRoundsRequest.FromString,
                     response_serializer=quorate__proto_dot_v1_dot_election__pb2.GetRoundsResponse.SerializeToString,
+            ),
+            'GetSet': grpc.unary_unary_rpc_method_handler(
+                    servicer.GetSet,
+                    request_deserializer=quorate__proto_dot_v1_dot_election__pb2.GetSetRequest.FromString,
+                    response_serializer=quorate__proto_dot_v1_dot_election__pb2.GetSetResponse.SerializeToString,
             ),
             'GetCreators': grpc.unary_unary_rpc_method_handler(
                     servicer.GetCreators,
@@ -725,6 +743,33 @@ class ElectionService:
             '/quorate.v1.ElectionService/GetRounds',
             quorate__proto_dot_v1_dot_election__pb2.GetRoundsRequest.SerializeToString,
             quorate__proto_dot_v1_dot_election__pb2.GetRoundsResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def GetSet(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/quorate.v1.ElectionService/GetSet',
+            quorate__proto_dot_v1_dot_election__pb2.GetSetRequest.SerializeToString,
+            quorate__proto_dot_v1_dot_election__pb2.GetSetResponse.FromString,
             options,
             channel_credentials,
             insecure,

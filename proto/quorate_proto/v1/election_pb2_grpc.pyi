@@ -82,6 +82,10 @@ class ElectionServiceStub:
     """Returns an election's run-offs, and the round that it follows. They are recognised by their ballots; see
     docs/reference/counting-methods.md. NOT_FOUND if there is no such election.
     """
+    GetSet: _grpc.UnaryUnaryMultiCallable[_election_pb2.GetSetRequest, _election_pb2.GetSetResponse]
+    """Returns a set of elections, by its name or by that of a part. NOT_FOUND if there is none. If it is for members
+    only, the read token of any part gives those of all.
+    """
     GetCreators: _grpc.UnaryUnaryMultiCallable[_election_pb2.GetCreatorsRequest, _election_pb2.GetCreatorsResponse]
     """Returns the groups that may create elections. The default is every voter."""
     SetCreators: _grpc.UnaryUnaryMultiCallable[_election_pb2.SetCreatorsRequest, _election_pb2.SetCreatorsResponse]
@@ -142,6 +146,10 @@ class ElectionServiceAsyncStub(ElectionServiceStub):
     GetRounds: _aio.UnaryUnaryMultiCallable[_election_pb2.GetRoundsRequest, _election_pb2.GetRoundsResponse]  # type: ignore[assignment]
     """Returns an election's run-offs, and the round that it follows. They are recognised by their ballots; see
     docs/reference/counting-methods.md. NOT_FOUND if there is no such election.
+    """
+    GetSet: _aio.UnaryUnaryMultiCallable[_election_pb2.GetSetRequest, _election_pb2.GetSetResponse]  # type: ignore[assignment]
+    """Returns a set of elections, by its name or by that of a part. NOT_FOUND if there is none. If it is for members
+    only, the read token of any part gives those of all.
     """
     GetCreators: _aio.UnaryUnaryMultiCallable[_election_pb2.GetCreatorsRequest, _election_pb2.GetCreatorsResponse]  # type: ignore[assignment]
     """Returns the groups that may create elections. The default is every voter."""
@@ -284,6 +292,16 @@ class ElectionServiceServicer(metaclass=_abc_1.ABCMeta):
     ) -> _typing.Union[_election_pb2.GetRoundsResponse, _abc.Awaitable[_election_pb2.GetRoundsResponse]]:
         """Returns an election's run-offs, and the round that it follows. They are recognised by their ballots; see
         docs/reference/counting-methods.md. NOT_FOUND if there is no such election.
+        """
+
+    @_abc_1.abstractmethod
+    def GetSet(
+        self,
+        request: _election_pb2.GetSetRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_election_pb2.GetSetResponse, _abc.Awaitable[_election_pb2.GetSetResponse]]:
+        """Returns a set of elections, by its name or by that of a part. NOT_FOUND if there is none. If it is for members
+        only, the read token of any part gives those of all.
         """
 
     @_abc_1.abstractmethod

@@ -178,6 +178,11 @@ class OfficeServiceServicer:
         remark     {"name", "text": 1 to 500 bytes}                   Shows a text beside the published result; that of a
         sealed election must be confirmed. At most 20.
 
+        About sets of elections; they need data format 9, and no election's record has their rows.
+        set          {"name", "terms"}   Stores a set, once its electorates are written and before any part is announced.
+        The attachment has the terms, as in GetSetResponse, and "terms" their SHA-256.
+        set-give-up  {"id", "name"}      Drops the parts that are not announced, and the set if no other part is left.
+
         About paper ballots (docs/internals/paper.md); they need data format 6, and a definition with "paper".
         paper          {"name", "number"}                             Marks an entry or a voting card for a paper ballot,
         for good. If sealed: {"election", "key", "number"},

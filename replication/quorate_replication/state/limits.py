@@ -49,6 +49,7 @@ MAX_ADOPTION_BYTES = 224 << 10
 Its files do not count. It must fit into a log entry. See `commands/restored.py`.
 """
 MAX_DRAFTS = 100
+MAX_SETS = 1000
 
 MAX_MEETINGS = 1000
 MAX_MEETINGS_BYTES = 128 << 20

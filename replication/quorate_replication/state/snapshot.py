@@ -42,6 +42,7 @@ from quorate_replication.state.clock import ClusterClock
 from quorate_replication.state.collections import SortedMap, SortedView
 from quorate_replication.state.commands.meetings import attach
 from quorate_replication.state.election import Corrections, Deletion, Election, Eligible, Restore
+from quorate_replication.state.election_sets import ElectionSet
 from quorate_replication.state.limits import (
     PARTICIPANTS_PER_RECORD,
     SNAPSHOT_VERSION,
@@ -100,6 +101,7 @@ _RECORD_ORDER = {
     "store_part": 21,
     "restore": 22,
     "removal": 23,
+    "election_set": 24,
 }
 """The section of each kind of record. A stream never returns to an earlier section.
 
@@ -197,6 +199,8 @@ class SnapshotLoader:
                 self.state.retention_s = record.retention_s
             case "restore":
                 self.state.restores += (Restore.load(record.restore),)
+            case "election_set":
+                self.state.sets.add(_parse_or_refuse(ElectionSet.load, record.election_set))
             case "store" | "store_chunk" | "store_part":
                 self.state.office.load(record)
             case "election":
@@ -661,6 +665,8 @@ def _frames_of(frozen: FrozenElections) -> Iterator[bytes]:
         yield _frame(pb.SnapshotRecord(restore=restore.save()))
     for removal in frozen.removals:
         yield _frame(pb.SnapshotRecord(removal=removal.save()))
+    for election_set in frozen.sets:
+        yield _frame(pb.SnapshotRecord(election_set=election_set.save()))
 
 
 def _election_frames(election: Election) -> Iterator[bytes]:

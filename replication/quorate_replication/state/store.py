@@ -27,6 +27,7 @@ from quorate_replication.state.collections import (
     paginate,
 )
 from quorate_replication.state.election import Box_co, Deletion, Election, Restore, holds
+from quorate_replication.state.election_sets import ElectionSet, ElectionSets
 from quorate_replication.state.electorates import Electorates, FrozenElectorate
 from quorate_replication.state.eligible import EligibleTracker
 from quorate_replication.state.forgetting import Forgetting
@@ -72,6 +73,7 @@ class FrozenElections:
     """The ids of electorates that are gone, and may not be used again."""
     restores: tuple[Restore, ...] = ()
     removals: tuple[Removal, ...] = ()
+    sets: tuple[ElectionSet, ...] = ()
 
     def dismantle(self) -> Iterator[None]:
         """Free the view in short steps. It is unusable afterwards; shared data is not affected."""
@@ -98,7 +100,7 @@ class FrozenElections:
 class StateStore:
     """The roll, the elections and meetings, the cluster clock and the officers' settings."""
 
-    def __init__(self) -> None:
+    def __init__(self) -> None:  # noqa: PLR0915 - one for each part of the state
         self.clock = ClusterClock()
         self.cluster_config: ClusterConfig | None = None
         """The latest committed cluster configuration, if the log has one."""
@@ -132,6 +134,7 @@ class StateStore:
         self.relays = Relays(self._is_final)
         """The mailboxes through which officers and trustees exchange files."""
         self.meetings = Meetings()
+        self.sets = ElectionSets()
 
         # A cache compares one of these objects by identity, to learn whether it is out of date.
         self.listing_version = object()
@@ -341,8 +344,9 @@ class StateStore:
     # ------------------------------------------------------------------ reading
 
     def has_name(self, name: str) -> bool:
-        """Return whether an election, a meeting or a meeting's vote has the name."""
-        return name in self.elections or self.meetings.uses_name(name)
+        """Return whether an election, a set, a meeting or a meeting's vote has the name."""
+        is_set = self.sets.get(name) is not None
+        return name in self.elections or is_set or self.meetings.uses_name(name)
 
     def access(self, name: str) -> Access:
         """Return who may read an election, a meeting or a meeting's vote."""
@@ -442,6 +446,7 @@ class StateStore:
             retired_electorates=tuple(self.electorates.retired),
             restores=self.restores,
             removals=tuple(self.removals),
+            sets=tuple(self.sets),
         )
 
     def is_closed(self, election: Election) -> bool:

@@ -45,6 +45,7 @@ def test_the_package_exports_exactly_its_public_names() -> None:
         "Credential",
         "ElectionDetails",
         "ElectionNow",
+        "ElectionSet",
         "ElectionState",
         "EntitledSet",
         "Envelope",

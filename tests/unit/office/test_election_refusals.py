@@ -42,6 +42,7 @@ def client_with(definition=AGM, **fields):
     client = Mock(spec=Client)
     client.get_election.return_value = election
     client.get_election_details.return_value = ElectionDetails(election, definition, None)
+    client.find_set.return_value = None
     client.get_undecided.return_value = []
     client.list_meetings.return_value = []
     return client
@@ -175,7 +176,8 @@ def test_remark_that_is_the_latest_one_is_not_sent_again():
 @pytest.fixture
 def electorate(monkeypatch):
     """Stand in for the electorate of "agm", and for an empty member list."""
-    electorate = Mock(is_meeting=False, rules=SimpleNamespace(groups=("members",), is_named=False))
+    rules = SimpleNamespace(groups=("members",), is_named=False, part_id=b"")
+    electorate = Mock(is_meeting=False, rules=rules)
     electorate.entries.return_value = []
     directory = Mock(**{"get.return_value": None, "similar.return_value": []})
     directory.search.return_value.members = []

@@ -5,4 +5,5 @@ members' lasting ones, or election codes that are derived from a secret and work
 
 `writing` makes an electorate, `announced` reads and changes one, and `secret` derives its codes.
 `upkeep` makes all open electorates follow a change of a member. `export` writes their files.
+`sets` joins the electorates of a set's parts.
 """

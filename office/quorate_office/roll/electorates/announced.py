@@ -6,7 +6,7 @@ An entry is a `Voter` whose `group` gives its kind: a member, a guest, or a memb
 entry without a salt was erased.
 """
 
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from enum import StrEnum, auto
@@ -34,6 +34,7 @@ from quorate_office.roll.electorates.secret import (
     append_secret,
     current_code,
     derive_code,
+    find_secret,
     require_secret,
 )
 from quorate_office.roll.electorates.writing import (
@@ -42,8 +43,8 @@ from quorate_office.roll.electorates.writing import (
     Rules,
     candidate_for,
     candidates_among,
-    public_keys,
     refusal,
+    unusable_key,
 )
 from quorate_office.roll.roll_copy import accepts, in_pages
 from quorate_office.roll.shares.units import weight_unit
@@ -138,6 +139,7 @@ class Electorate:
             is_sealed=bool(election.sealed),
             by_heads=by_heads,
             is_named=election.named_voters,
+            part_id=election.electorate if election.part_of else b"",
         )
         return cls(
             client=client,
@@ -178,6 +180,11 @@ class Electorate:
         """The kind of its codes: "election" or "lasting"."""
         return self.rules.kind
 
+    @property
+    def parts(self) -> Sequence["Electorate"]:
+        """The electorates that the cluster has for it. Only a set has several; see `sets`."""
+        return (self,)
+
     # ------------------------------------------------------------------ reading
 
     def entries(self, only: Iterable[str] | None = None) -> Iterator[Voter]:
@@ -200,24 +207,44 @@ class Electorate:
 
     def has_derived_code(self, entry: Voter) -> bool:
         """Return whether an entry's code comes from the secret, and so works only here."""
+        if self.is_blocked(entry):
+            return False
         return entry.group == GUEST or (self.kind == ELECTION_CODES and entry.group != OWN_KEYS)
+
+    def is_blocked(self, entry: Voter) -> bool:
+        """Return whether `block` has taken an entry's code. An erased entry has none either."""
+        has_no_code = entry.group != OWN_KEYS and not entry.code_check
+        return bool(self.rules.part_id) and bool(entry.salt) and has_no_code
+
+    def code_version(self, entry: Voter) -> int:
+        """Return how many election codes an entry's member has had, up to that of this entry."""
+        secret = find_secret(self.codes, self.id) if self.rules.part_id else None
+        if secret is None:
+            return entry.key_pairs
+        _, version = current_code(secret, entry, is_of_set=True)
+        return version
 
     def letters(self, only: Iterable[str] | None = None) -> list[Letter]:
         """Return each entry with its current code, and with the member's details from the list.
 
         The code is empty for own keys, and for a lasting code that the list lacks.
         """
+        return self.letters_of(self.entries(only))
+
+    def letters_of(self, entries: Iterable[Voter]) -> list[Letter]:
+        """Like `letters`, for entries that were read already."""
         secret = self._secret_if_needed()
+        is_of_set = bool(self.rules.part_id)
         cluster = b"" if self.kind == ELECTION_CODES else self.client.get_roll_head().cluster
         letters = list[Letter]()
-        for entry, listed in self._with_listed(self.entries(only)):
-            if not entry.salt:  # erased
+        for entry, listed in self._with_listed(entries):
+            if not entry.salt or self.is_blocked(entry):  # the former is erased
                 continue
             if entry.group == OWN_KEYS:
                 code = ""
             elif self.has_derived_code(entry):
                 # Among lasting codes, only a guest needs the secret.
-                code = current_code(secret or self._require_secret(), entry)
+                code, _ = current_code(secret or self._require_secret(), entry, is_of_set=is_of_set)
             else:
                 code = listed.code if _is_code_of(entry, listed, cluster) else ""
             letter = listed._replace(
@@ -273,7 +300,7 @@ class Electorate:
         if not candidates:
             return []
         returned = self._bring_back(candidates)
-        result = self._add(_except(candidates, returned))
+        result = self.add(_except(candidates, returned))
         # After a refusal, another officer may have added them meanwhile.
         if result.outcome == _DONE or len(list(self.entries(wanted))) == len(wanted):
             return sorted(wanted)
@@ -362,7 +389,7 @@ class Electorate:
             return []
         entries = {entry.name: entry for entry in self.entries(only) if entry.group != OWN_KEYS}
         have_voted = list[str]()
-        for voter, code, _ in candidates_among(self.client, self.codes, entries):
+        for voter, code, *_ in candidates_among(self.client, self.codes, entries):
             entry = entries[voter.name]
             # A voter who has made their own keys since was told to keep their code for this vote.
             if not voter.number or voter.own_keys or voter.public_key == entry.public_key:
@@ -408,7 +435,7 @@ class Electorate:
         waiting = list[str]()
         remaining = candidates
         while remaining:
-            result = self._add(remaining)
+            result = self.add(remaining)
             added += [candidate.voter.name for candidate in remaining[: result.done]]
             remaining = remaining[result.done :]
             if result.refused is None:
@@ -442,7 +469,7 @@ class Electorate:
             return []
         ever_added = added_voters(self.client.get_roll_log(electorate=self.id))
         changes = list[RollChange]()
-        for voter, _, _ in candidates:
+        for voter, *_ in candidates:
             if voter.number in ever_added:
                 group = ever_added[voter.number][0]
                 change = Change(voter.number, group, voter.weight or 1)
@@ -462,14 +489,27 @@ class Electorate:
     def _require_secret(self) -> bytes:
         return require_secret(self.codes, self.id, self.name)
 
-    def _add(self, candidates: list[Candidate]) -> RollChanged:
+    def add(self, candidates: list[Candidate]) -> RollChanged:
+        """Submit entries for these candidates, without the checks of `admit`."""
         cluster = self.client.get_roll_head().cluster
         additions = self.rules.additions(candidates, self._secret_if_needed(), cluster)
         return self.client.change_electorate(self.id, additions)
 
     def _next_code(self, entry: Voter, secret: bytes, cluster: bytes) -> Replaced:
-        code = derive_code(secret, entry.salt, entry.key_pairs + 1)
-        return self._rekey(entry, public_keys(entry.name, code, cluster), code)
+        code = derive_code(secret, entry.salt, self.code_version(entry) + 1)
+        return self._rekey(entry, self.rules.keys_of(entry.name, code, cluster), code)
+
+    def give_code(self, entry: Voter, code: str) -> Replaced:
+        """Give an entry of a set's part the keys for this code of its member."""
+        cluster = self.client.get_roll_head().cluster
+        return self._rekey(entry, self.rules.keys_of(entry.name, code, cluster), code)
+
+    def block(self, entry: Voter) -> None:
+        """Give an entry of a set's part keys that nobody has, unless it has a ballot or a mark."""
+        has_paper = self.client.get_election(self.name).HasField("paper")
+        is_marked = has_paper and self.client.is_marked_for_paper(self.name, entry.number)
+        if entry.group != OWN_KEYS and not is_marked:
+            self._rekey(entry, (unusable_key(), unusable_key()), code="")
 
     def _rekey(self, entry: Voter, keys: tuple[bytes, bytes], code: str) -> Replaced:
         version = entry.key_pairs + 1

@@ -22,14 +22,17 @@ from quorate_proto.v1.roll_pb2 import Voter
 
 SECRET_BYTES = 32
 _CODE = tag("election-code")
+_VERSIONS_IN_A_SET = range(1, 65)  # four entries, with the nodes' limit of 16 key pairs each
 _READ_TOKEN = tag("election-read-token")
 
 
-def make_secret(codes: CodeList, electorate_id: bytes, *, draft: str = "") -> bytes:
-    """Return an electorate's secret, which is made if there is none."""
+def make_secret(
+    codes: CodeList, electorate_id: bytes, *, draft: str = "", shared: bytes | None = None
+) -> bytes:
+    """Return an electorate's secret, which is made if there is none. A set's parts have one."""
 
     def make() -> None:
-        row = (electorate_id, token_bytes(SECRET_BYTES), draft)
+        row = (electorate_id, shared or token_bytes(SECRET_BYTES), draft)
         with codes.saving():
             codes.store.query("INSERT OR IGNORE INTO electorates VALUES (?, ?, ?)", row)
 
@@ -59,15 +62,17 @@ def require_secret(codes: CodeList, electorate_id: bytes, name: str = "this elec
     return secret
 
 
-def append_secret(codes: CodeList, electorate_id: bytes) -> None:
+def append_secret(codes: CodeList, *electorate_ids: bytes) -> None:
     """Add a secret that no former officer has, from which all new codes come (rule 3)."""
 
     def append() -> None:
+        new_secret = token_bytes(SECRET_BYTES)
         with codes.store.transaction() as database:
-            # The column holds all secrets so far, joined, since older codes must stay derivable.
-            all_secrets = require_secret(codes, electorate_id) + token_bytes(SECRET_BYTES)
-            sql = "UPDATE electorates SET secret = ? WHERE id = ?"
-            database.execute(sql, (all_secrets, electorate_id))
+            for electorate_id in electorate_ids:
+                # The column holds all secrets so far, since older codes must stay derivable.
+                all_secrets = require_secret(codes, electorate_id) + new_secret
+                sql = "UPDATE electorates SET secret = ? WHERE id = ?"
+                database.execute(sql, (all_secrets, electorate_id))
 
     retrying(append)
 
@@ -102,18 +107,21 @@ def derive_code(secret: bytes, salt: bytes, version: int) -> str:
     return make_code(_derive(latest_secret, _CODE + salt + u64(version), RANDOM_BYTES))
 
 
-def current_code(secret: bytes, entry: Voter) -> str:
-    """Return an entry's code, or "" if it comes from a secret that this folder lacks.
+def current_code(secret: bytes, entry: Voter, *, is_of_set: bool = False) -> tuple[str, int]:
+    """Return an entry's code and its version. The code is "" if this folder lacks its secret.
 
     The entry's `code_check` tells which of the appended secrets it comes from. Without a check, the
     latest is taken.
     """
-    for end in range(len(secret), 0, -SECRET_BYTES):
-        # An entry gets a new key pair with each new code, so their count is the code's version.
-        code = derive_code(secret[:end], entry.salt, entry.key_pairs)
-        if not entry.code_check or entry.code_check == check_of_lookup(derive_lookup(code)):
-            return code
-    return ""
+    # An entry gets a new key pair with each new code, so their count is the code's version. In a
+    # set it need not be, since an entry that is added late gets the code that its member has.
+    versions = (entry.key_pairs, *_VERSIONS_IN_A_SET) if is_of_set else (entry.key_pairs,)
+    for version in versions:
+        for end in range(len(secret), 0, -SECRET_BYTES):
+            code = derive_code(secret[:end], entry.salt, version)
+            if not entry.code_check or entry.code_check == check_of_lookup(derive_lookup(code)):
+                return code, version
+    return "", entry.key_pairs
 
 
 def read_token_of(codes: CodeList, electorate_id: bytes) -> bytes:

@@ -35,7 +35,7 @@ from quorate_office.roll.credentials import END_OF_NUMBERS, FIRST_NUMBER, CodeLi
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates.secret import delete_secrets, derive_code, make_secret
 from quorate_office.roll.roll_copy import CodeState, code_state
-from quorate_proto.signing.codes import derive_lookup, derive_seeds
+from quorate_proto.signing.codes import derive_lookup, derive_part_code, derive_seeds
 from quorate_proto.signing.electorate import MEMBER, OWN_KEYS
 from quorate_proto.signing.roll import SALT_BYTES, Add, hash_name
 from quorate_proto.v1.roll_pb2 import Voter, VoterDetails
@@ -48,11 +48,17 @@ _LOOKED_UP_SINGLY = 20  # more voters are read from the copy of the roll
 
 
 class Candidate(NamedTuple):
-    """A voter of the roll who is to get an entry, with their lasting code if the list has it."""
+    """A voter of the roll who is to get an entry, with their lasting code if the list has it.
+
+    A member of a set brings the `salt` of all their entries, and the `election_code` if they have
+    one already.
+    """
 
     voter: Voter
     code: str
     has_own_keys: bool
+    salt: bytes = b""
+    election_code: str = ""
 
     @classmethod
     def of(cls, voter: Voter, letter: Letter | None, state: CodeState) -> "Candidate":
@@ -93,6 +99,7 @@ class Rules:
         kind: "election" or "lasting", as a definition's `codes`.
         by_heads: every entry has the weight 1.
         is_named: officers name its voters, who may be in any group.
+        part_id: the electorate's id, if it is that of a set's part.
     """
 
     groups: Collection[str]
@@ -101,6 +108,12 @@ class Rules:
     is_sealed: bool = False
     by_heads: bool = False
     is_named: bool = False
+    part_id: bytes = b""
+
+    def keys_of(self, login: str, code: str, cluster: bytes) -> tuple[bytes, bytes]:
+        """Return the public keys that an entry gets with an election code."""
+        own_code = derive_part_code(code, self.part_id) if self.part_id else code
+        return public_keys(login, own_code, cluster)
 
     def allows_group(self, group: str) -> bool:
         """Return whether a member of this group may get an entry."""
@@ -141,15 +154,15 @@ class Rules:
         self, number: int, candidate: Candidate, secret: bytes, cluster: bytes
     ) -> EntryChange:
         voter = candidate.voter
-        salt = token_bytes(SALT_BYTES)
+        salt = candidate.salt or token_bytes(SALT_BYTES)
         if self.kind == ELECTION_CODES and not candidate.has_own_keys:
             group = MEMBER
-            code = derive_code(secret, salt, version=1)
-            keys = public_keys(voter.name, code, cluster)
+            code = candidate.election_code or derive_code(secret, salt, version=1)
+            keys = self.keys_of(voter.name, code, cluster)
         else:
             group = MEMBER if voter.number and not candidate.has_own_keys else OWN_KEYS
             code = candidate.code
-            keys = (voter.public_key, voter.ballot_key or _unusable_key())
+            keys = (voter.public_key, voter.ballot_key or unusable_key())
         add = Add(number, group, self.weight_of(voter), *keys, hash_name(voter.name, number, salt))
         details = VoterDetails(
             number=number,
@@ -283,6 +296,6 @@ def _draw_numbers(wanted: int) -> list[int]:
     return list(drawn)
 
 
-def _unusable_key() -> bytes:
-    """Return a ballot key for somebody who has none, and needs none in a plain election."""
+def unusable_key() -> bytes:
+    """Return a public key whose private key nobody has."""
     return Ed25519PrivateKey.generate().public_key().public_bytes_raw()

@@ -24,6 +24,7 @@ from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.electorate import GUEST, ID_BYTES
 from quorate_proto.signing.roll import Act, Add, Change, Reissue
 from quorate_record.action_types import DropElectorate
+from quorate_record.election_sets import MAX_PARTS
 from quorate_record.formats.signed_messages import Head
 from quorate_record.meetings import card_group
 from quorate_replication.state import limits
@@ -186,10 +187,11 @@ def _why_full(state: StateStore, batch: pb.PutRollBatch) -> str:
     electorates = list(state.electorates)
     is_new = state.electorates.get(batch.electorate) is None
     waiting = [electorate for electorate in electorates if not electorate.name]
-    if is_new and len(waiting) >= limits.MAX_WAITING_ELECTORATES:
+    max_waiting = _max_waiting(state)
+    if is_new and len(waiting) >= max_waiting:
         return (
-            f"{limits.MAX_WAITING_ELECTORATES} elections are prepared but not announced, which is "
-            "the limit; announce or discard one"
+            f"{max_waiting} elections are prepared but not announced, which is the limit; "
+            "announce or discard one"
         )
 
     entries = sum(len(electorate.roll) for electorate in electorates) + len(batch.names)
@@ -200,6 +202,13 @@ def _why_full(state: StateStore, batch: pb.PutRollBatch) -> str:
             "the ballots of finished elections, which frees their lists"
         )
     return ""
+
+
+def _max_waiting(state: StateStore) -> int:
+    """Return the limit on unannounced electorates. All of a set's are written at once."""
+    config = state.cluster_config
+    has_sets = config is not None and config.format >= DataFormat.V9
+    return limits.MAX_WAITING_ELECTORATES + (MAX_PARTS if has_sets else 0)
 
 
 def put_batch(state: StateStore, command: pb.PutRollBatch, batch: pb.Batch) -> Outcome:
@@ -267,7 +276,8 @@ def find_unannounced(state: StateStore, electorate_id: bytes, head: Head) -> Ele
 
 def drop(state: StateStore, action: DropElectorate, *_: object) -> Outcome:
     """Drop an electorate for which nothing is announced. An unknown id is accepted too."""
-    if not state.electorates.is_free(action.electorate_id):
+    is_of_set = state.sets.of_electorate(action.electorate_id) is not None
+    if is_of_set or not state.electorates.is_free(action.electorate_id):
         return Outcome.ACT_REFUSED
     state.drop_electorate(action.electorate_id)
     return Outcome.ACCEPTED

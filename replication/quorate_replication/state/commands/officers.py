@@ -51,6 +51,7 @@ from quorate_replication.state.commands import (
     corrections,
     decisions,
     deletion,
+    election_sets,
     electorates,
     erasure,
     hands,
@@ -124,7 +125,7 @@ def _answer_repeat(state: StateStore, act: pb.Act) -> Outcome:
 
 _NEVER_SHARED = frozenset(
     {"draft", "notice", "remark", "disclose", "drop-electorate", "restore-done", "write-ins"}
-    | {"meeting-show", "meeting-code", "meeting-hands"}
+    | {"meeting-show", "meeting-code", "meeting-hands", "set", "set-give-up"}
 )
 """The actions that stay out of every election's record, from format 6 on."""
 _IN_MEETING_CHAIN = frozenset({"meeting", "meeting-open", "meeting-proxy", "meeting-revoke"})
@@ -419,6 +420,8 @@ HANDLERS: Mapping[str, Handler[Any]] = {
     "disputed": _on_election(corrections.record_dispute),
     "disclose": corrections.disclose,
     "drop-electorate": electorates.drop,
+    "set": election_sets.put_set,
+    "set-give-up": election_sets.give_up,
     "paper": _on_election(paper.mark),
     "paper-ballots": _on_election(paper.count_papers),
     "paper-done": _on_election(paper.finish),

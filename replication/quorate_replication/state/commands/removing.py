@@ -1,4 +1,4 @@
-"""Records the `Removal` of an election or a meeting. Call these just before removing it."""
+"""Records the `Removal` of an election, a set or a meeting. Call these just before removing it."""
 
 from hashlib import sha256
 
@@ -7,6 +7,7 @@ from quorate_counting.ballot_digest import ballot_digest
 from quorate_proto.internal import command_pb2 as pb
 from quorate_replication.state.access import Access
 from quorate_replication.state.election import Election
+from quorate_replication.state.election_sets import ElectionSet
 from quorate_replication.state.meetings.meeting import Meeting, Stage
 from quorate_replication.state.removals import Removal, code_tags
 from quorate_replication.state.store import StateStore
@@ -30,6 +31,26 @@ def record_election(state: StateStore, election: Election, reason: str, batch: p
         reason=reason,
         ballot=ballot_digest(terms.groups, terms.questions),
         announced_us=state.audit_log.time_of(election.request_id) if summary.definition else 0,
+    )
+    state.removals.add(removal)
+
+
+def record_set(state: StateStore, election_set: ElectionSet, batch: pb.Batch) -> None:
+    """Record a set whose parts are all removed. One that never had any needs no record."""
+    electorate_ids = {part.electorate_id for part in election_set.terms.parts}
+    parts = [removal for removal in state.removals if removal.electorate_id in electorate_ids]
+    if not parts:
+        return
+    removal = Removal(
+        name=election_set.name,
+        title=election_set.terms.title,
+        groups=tuple(sorted({group for part in parts for group in part.groups})),
+        at_us=max(state.clock.now_us, batch.clock_us, 0),
+        identity=election_set.terms.hash,
+        electorate_id=b"",
+        read_token=parts[0].read_token,
+        code_tags=b"",  # the parts' removals recognise the codes
+        reason=parts[-1].reason,
     )
     state.removals.add(removal)
 

@@ -164,7 +164,7 @@ def announce(state: StateStore, act: pb.Act, row: Action) -> Outcome:
         return outcome
     if trustee_gaps(terms, announcement):  # a trustee's or the chair's signature is missing
         return Outcome.ACT_REFUSED
-    if terms.title in state.elections:
+    if terms.title in state.elections or state.sets.get(terms.title):
         return Outcome.NAME_TAKEN
     if terms.ends_us <= announcement.act.at_us:
         return Outcome.END_TIME_PASSED

@@ -69,6 +69,7 @@ def client():
     """A client whose cluster has no elections and an empty audit log."""
     client = Mock(spec=Client)
     client.get_election.side_effect = NotFound("Board")
+    client.find_set.return_value = None
     client.cluster_clock.return_value = NOON
     client.read_audit_log.return_value.actions = []
     client.officer_name.return_value = "Ada"
@@ -243,10 +244,10 @@ def test_outcome_that_does_not_exist_is_not_signed():
 
 
 @pytest.mark.parametrize(("meeting", "code"), [(b"m", "key-of-meeting"), (b"", "key-not-held")])
-def test_officer_opens_only_an_election_whose_key_they_hold(monkeypatch, meeting, code):
+def test_officer_opens_only_an_election_whose_key_they_hold(client, monkeypatch, meeting, code):
     election = sealed_election(definition=SimpleNamespace(meeting=meeting, key_holder=""))
     monkeypatch.setattr(key_holder, "find_sealed", Mock(return_value=election))
-    assert refusal_code(key_holder.find_held, None, None, "Board") == code
+    assert refusal_code(key_holder.find_held, client, None, "Board") == code
 
 
 @pytest.mark.parametrize(

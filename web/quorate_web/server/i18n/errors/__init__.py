@@ -20,6 +20,7 @@ from quorate_web.server.i18n.errors import (
     members,
     paper,
     sealed,
+    sets,
     shares,
     store,
 )
@@ -32,6 +33,7 @@ DESK_TEXTS: Mapping[str, Text] = {
     **members.TEXTS,
     **paper.TEXTS,
     **sealed.TEXTS,
+    **sets.TEXTS,
     **shares.TEXTS,
     **store.TEXTS,
 }

@@ -1,0 +1,87 @@
+"""A set of elections, as the nodes report it."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Self
+
+from quorate_proto.v1 import election_pb2 as pb
+from quorate_proto.v1.election_pb2 import Election
+from quorate_record.election_sets import SetTerms
+
+_STATES = (
+    pb.ELECTION_STATE_OPEN,
+    pb.ELECTION_STATE_ANNOUNCED,
+    pb.ELECTION_STATE_CLOSED,
+    pb.ELECTION_STATE_PUBLISHED,
+    pb.ELECTION_STATE_ANNULLED,
+)
+"""A set is in the first of these states that any of its parts is in."""
+
+
+@dataclass(frozen=True, slots=True)
+class ElectionSet:
+    """Separate elections, its parts, which officers and members meet as one.
+
+    Attributes:
+        name: the name that commands take. No election has it.
+        terms: its title, and each part's name, electorate and definition hash.
+        parts: the elections, in the order of a member's ballots. A part that was annulled before
+            its first ballot may be gone.
+        unannounced: the names of the parts that an interrupted announcement has left.
+        read_tokens: those of the parts that are for members only, by name.
+    """
+
+    name: str
+    terms: SetTerms
+    parts: Sequence[Election]
+    unannounced: Sequence[str] = ()
+    read_tokens: Mapping[str, bytes] = field(default_factory=dict[str, bytes], repr=False)
+
+    @classmethod
+    def from_message(cls, response: pb.GetSetResponse) -> Self:
+        """Convert a node's response. Raises ValueError."""
+        return cls(
+            name=response.name,
+            terms=SetTerms.read(response.terms),
+            parts=tuple(response.parts),
+            unannounced=tuple(response.unannounced),
+            read_tokens=dict(response.read_tokens),
+        )
+
+    @property
+    def standing(self) -> list[Election]:
+        """The parts that are not annulled."""
+        return [part for part in self.parts if not part.annulled_because]
+
+    def as_election(self) -> Election:
+        """Return the set in the form of one election, whose `part_of` equals its `name`."""
+        return merge_parts(self.name, self.terms, self.parts)
+
+
+def merge_parts(name: str, terms: SetTerms, parts: Sequence[Election]) -> Election:
+    """Return what the parts of a set have in common. Its hash stands for a definition's."""
+    whole = Election(name=name, part_of=name, title=terms.title, state=pb.ELECTION_STATE_ANNOUNCED)
+    if terms.is_sealed:
+        whole.sealed = terms.hash
+    else:
+        whole.definition_hash = terms.hash
+    if not parts:
+        return whole
+
+    leading = min(parts, key=lambda part: _STATES.index(part.state))
+    whole.state = leading.state
+    whole.annulled_because = leading.annulled_because
+    whole.groups.extend(sorted({group for part in parts for group in part.groups}))
+    whole.members_only = any(part.members_only for part in parts)
+    whole.end_time.CopyFrom(leading.end_time)
+    for time_field in ("open_time", "announce_time"):
+        if leading.HasField(time_field):
+            getattr(whole, time_field).CopyFrom(getattr(leading, time_field))
+    if leading.HasField("paper"):
+        whole.paper.deadline.CopyFrom(leading.paper.deadline)
+        whole.paper.awaited = any(part.paper.awaited for part in parts)
+    if leading.HasField("restore"):
+        whole.restore.CopyFrom(leading.restore)
+    if all(part.HasField("delete_time") for part in parts):
+        whole.delete_time.CopyFrom(leading.delete_time)
+    return whole

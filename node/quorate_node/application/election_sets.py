@@ -1,0 +1,52 @@
+"""Finds a set of elections with its parts.
+
+To its members a set is one election. So the read token of any part gives those of all.
+"""
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from quorate_node.application.queries import ElectionView, find
+from quorate_node.auth.audience import INSIDER, Reader
+from quorate_replication import Elections
+from quorate_replication.state.commands.election_sets import announced_parts, is_waiting
+from quorate_replication.state.election_sets import ElectionSet
+
+
+class SetView(NamedTuple):
+    """A set as it was at one point in the log."""
+
+    election_set: ElectionSet
+    parts: Sequence[ElectionView]
+    read_tokens: dict[str, bytes]
+    """Of the parts that are for members only, by name."""
+    unannounced: Sequence[str]
+
+
+def find_set(state: Elections, name: str, reader: Reader) -> SetView | None:
+    """Return the set of this name, or of this part. None if it is unknown or hidden."""
+    election = state.elections.get(name)
+    if election is None:
+        election_set = state.sets.get(name)
+    else:
+        election_set = state.sets.of_electorate(election.electorate_id)
+    if election_set is None:
+        return None
+
+    names = [part.name for part in announced_parts(state, election_set)]
+    read_tokens = {
+        part_name: state.access(part_name).read_token
+        for part_name in names
+        if state.access(part_name).members_only
+    }
+    is_public = bool(names) and not read_tokens
+    if not (reader.sees_all or is_public or any(map(reader.has, read_tokens.values()))):
+        return None
+
+    views = [find(state, part_name, INSIDER) for part_name in names]
+    return SetView(
+        election_set,
+        parts=[view for view in views if view is not None],
+        read_tokens=read_tokens,
+        unannounced=[part.name for part in election_set.terms.parts if is_waiting(state, part)],
+    )
