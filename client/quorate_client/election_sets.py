@@ -84,4 +84,13 @@ def merge_parts(name: str, terms: SetTerms, parts: Sequence[Election]) -> Electi
         whole.restore.CopyFrom(leading.restore)
     if all(part.HasField("delete_time") for part in parts):
         whole.delete_time.CopyFrom(leading.delete_time)
+    whole.corrections.extensions.extend(leading.corrections.extensions)
+    standing = [part for part in parts if not part.annulled_because]
+    for notice in leading.corrections.notices:
+        if all(_has_notice(part, notice.text) for part in standing):
+            whole.corrections.notices.append(notice)
     return whole
+
+
+def _has_notice(election: Election, text: str) -> bool:
+    return any(notice.text == text for notice in election.corrections.notices)

@@ -170,8 +170,10 @@ def _outstanding_mails(client: Client, directory: Directory, queue: MailQueue) -
     for election in under_way(client):
         if election.meeting or election.creator or is_practice(election.groups):
             continue
-        definition = client.get_election_details(election.name, as_officer=True).definition
-        voters = directory.counts(definition.groups).total
+        election_set = client.find_set(election.name) if election.part_of else None
+        name = election_set.parts[0].name if election_set else election.name  # all have its rules
+        definition = client.get_election_details(name, as_officer=True).definition
+        voters = directory.counts(tuple(election.groups)).total
         expected = _expected_mails(voters, definition, is_sealed=bool(election.sealed))
         stored = sum(batch.counts.total() for batch in queue.batches(election.name))
         yield max(expected - stored, 0)

@@ -17,7 +17,9 @@ from quorate_client.election_sets import merge_parts
 from quorate_common.messages import Message
 from quorate_office.refusal import Refused
 from quorate_proto.signing.actions import ID_BYTES
+from quorate_proto.signing.electorate import OWN_KEYS
 from quorate_proto.v1.election_pb2 import Election
+from quorate_proto.v1.roll_pb2 import Voter
 
 
 def find_set(client: Client, name: str) -> ElectionSet | None:
@@ -61,6 +63,16 @@ def election_or_set(client: Client, name: str) -> Election:
 def is_whole_set(election: Election) -> bool:
     """Return whether this stands for a set, as `ElectionSet.as_election` makes it."""
     return bool(election.part_of) and election.part_of == election.name
+
+
+def is_part(election: Election) -> bool:
+    """Return whether this is one part of a set."""
+    return election.part_of not in {"", election.name}
+
+
+def is_blocked_in_set(entry: Voter) -> bool:
+    """Return whether officers have taken the code of a part's entry. An erased one has no salt."""
+    return bool(entry.salt) and entry.group != OWN_KEYS and not entry.code_check
 
 
 def join_parts(client: Client, elections: Iterable[Election]) -> list[Election]:

@@ -366,7 +366,8 @@ def test_set_for_members_only_is_read_with_any_parts_token(union, name):
     with reading_with(b""):
         assert client.find_set(name) is None
     with reading_with(token):
-        assert list(client.find_set(name).read_tokens.keys() & parts) and client.find_set(parts[2])
+        assert client.find_set(name).read_tokens.keys() & parts
+        assert client.find_set(parts[2])
     corrections.disclose(client, name)
     with reading_with(b""):
         assert [part.name for part in client.find_set(name).parts] == parts

@@ -29,6 +29,7 @@ from quorate_client import ActionOutcome, LocalError, QuorateError, Unknown, new
 from quorate_client.files.io import read_file_or_pipe
 from quorate_common.commands import command_output
 from quorate_counting.formats.readings import Reading
+from quorate_office.election_sets import find_whole, is_part
 from quorate_office.mail import Mailer
 from quorate_office.paper import Poll, counting, marking, notices, printing, sheet, typed
 from quorate_record.offline_votes import Papers
@@ -102,7 +103,7 @@ def mark(
         retry_flags += ["--codes", str(codes)]
     check_command = ["paper", "marks", name]
     with settings.client() as client:
-        poll = Poll.of(client, load_codes(codes), name)
+        poll = Poll.whole(client, load_codes(codes), name)
         people = list(dict.fromkeys(marking.find(poll, member) for member in members))
         retry_arguments = with_names(retry_flags, name, *(person.login for person in people))
         with retry_hint(settings, check_command, "paper", "mark", *retry_arguments):
@@ -113,7 +114,9 @@ def mark(
             if warning := marking.secrecy_warning(poll, marked):
                 console.warn(warning)
         _mail_notices(poll)
-    if len(marked) < len(answers):
+    outcomes = [answer.outcome for answer in answers]
+    outcomes += [outcome for answer in answers for _, outcome in answer.ballots]
+    if set(outcomes) != {ActionOutcome.DONE}:
         raise typer.Exit(Rejected.exit_code)
 
 
@@ -131,18 +134,29 @@ def _mark_all(poll: Poll, people: Sequence[marking.Person], attempt: bytes) -> l
 
 
 def _print_answers(settings: Settings, poll: Poll, answers: Sequence[marking.Marked]) -> None:
-    rows = [
-        {
-            "login_id": answer.person.login,
-            "display_name": answer.person.name,
-            "outcome": answer.outcome.name,
-            "weight": answer.person.weight,
-            "marked_time": format_iso(answer.at) if answer.at else None,
-        }
-        for answer in answers
-    ]
-    lines = [_answer_line(poll, answer) for answer in answers]
+    rows = [_answer_json(answer) for answer in answers]
+    lines = list[str]()
+    for answer in answers:
+        if not answer.ballots:
+            lines.append(_answer_line(poll, answer))
+        for title, outcome in answer.ballots:
+            lines.append(f"{title}: {_answer_line(poll, answer._replace(outcome=outcome))}")
     console.print_result({"election": poll.name, "members": rows}, *lines, as_json=settings.json)
+
+
+def _answer_json(answer: marking.Marked) -> dict[str, object]:
+    row: dict[str, object] = {
+        "login_id": answer.person.login,
+        "display_name": answer.person.name,
+        "outcome": answer.outcome.name,
+        "weight": answer.person.weight,
+        "marked_time": format_iso(answer.at) if answer.at else None,
+    }
+    if answer.ballots:
+        row["ballots"] = [
+            {"title": title, "outcome": outcome.name} for title, outcome in answer.ballots
+        ]
+    return row
 
 
 def _answer_line(poll: Poll, answer: marking.Marked) -> str:
@@ -177,7 +191,8 @@ def marks(settings: Settings, name: PollArgument, codes: CodesOption = None) -> 
     Example: quorate paper marks board
     """
     with settings.client() as client:
-        poll = Poll.of(client, load_codes(codes), name)
+        read_poll = Poll.whole if find_whole(client, name) else Poll.of
+        poll = read_poll(client, load_codes(codes), name)
         paper_marks = printing.list_marks(poll)
     if settings.json:
         rows = [_mark_json(paper_mark) for paper_mark in paper_marks]
@@ -337,17 +352,38 @@ def finish(  # noqa: PLR0913 - what the tellers confirm
     """Stop waiting for paper ballots, and let the count begin.
 
     For the registrar. Use it if there are no papers, if they were typed at the desk, or if `enter`
-    was interrupted. Safe to repeat.
+    was interrupted. With the name of a set, it finishes the parts without marks. Safe to repeat.
 
     Example: quorate paper finish board --yes
     """
     with settings.client() as client:
+        if find_whole(client, name):
+            _finish_unmarked(settings, Poll.whole(client, load_codes(codes), name), yes=yes)
+            return
         poll = Poll.of(client, load_codes(codes), name)
         if poll.is_over:
             _print_finished(settings, poll, counting.send(poll))
         else:
             summary = counting.summarize(poll)
             _finish(settings, poll, summary, _TellerOptions(tellers or (), missing, compared, yes))
+
+
+def _finish_unmarked(settings: Settings, poll: Poll, *, yes: bool) -> None:
+    if not (poll.is_awaited or poll.is_over):
+        raise poll.refusal()
+    if unmarked := [part.name for part in counting.unmarked_parts(poll)]:
+        confirm(f"Finish {', '.join(unmarked)} without papers? This cannot be undone.", yes=yes)
+    finished = counting.finish_unmarked(poll)
+    awaited = [part.name for part in poll.again().parts if part.is_awaited]
+    lines = [f"finished without papers: {name}" for name in finished]
+    lines += [f"waits for its papers: {name}" for name in awaited]
+    if awaited:
+        next_command = ["paper", "enter", *with_names(settings.flags(), awaited[0]), "FILE"]
+    else:
+        next_command = [*_next_command(settings, poll)]
+    lines.append(f"Next: {command_line('quorate', *next_command)}")
+    document = {"election": poll.name, "finished": finished, "awaited": awaited}
+    console.print_result(document, *lines, as_json=settings.json)
 
 
 def _finish(
@@ -449,6 +485,8 @@ def _next_command(settings: Settings, poll: Poll) -> Sequence[str]:
     """Return the command that takes the poll on towards its result."""
     if poll.election.meeting:
         return ["meeting", "close", *with_names(settings.flags(), poll.election.meeting)]
+    if is_part(poll.election):  # that lists the parts which still wait
+        return ["paper", "finish", *with_names(settings.flags(), poll.election.part_of)]
     if poll.sealed:
         step = "open" if poll.sealed.key_holder else "status"
     else:

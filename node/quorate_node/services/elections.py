@@ -164,6 +164,7 @@ def _removal_message(removal: Removal) -> pb.Removal:
         is_meeting=removal.is_meeting,
         annulled_because=removal.reason,
         identity=removal.identity,
+        part_of=removal.part_of,
     )
 
 

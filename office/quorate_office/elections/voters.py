@@ -10,8 +10,9 @@ from dataclasses import dataclass, replace
 from typing import Literal
 
 from quorate_client import Client
+from quorate_office.election_sets import election_or_set
 from quorate_office.elections.corrections import require_electorate
-from quorate_office.mail.participation import logins_of
+from quorate_office.mail.participation import marked_for_paper
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.electorates.announced import Electorate
@@ -133,12 +134,9 @@ def _join_electorate(
     return joined
 
 
-def _marked_for_paper(electorate: Electorate) -> set[str]:
+def _marked_for_paper(electorate: Electorate) -> frozenset[str]:
     """Return the login ids of those who are marked for a paper ballot."""
     client = electorate.client
-    logins = set[str]()
-    for part in electorate.parts:
-        if not part.is_meeting and client.get_election(part.name).HasField("paper"):
-            numbers = (mark.number for mark in client.list_paper_marks(part.name))
-            logins |= logins_of(client, part.id, numbers)
-    return logins
+    if electorate.is_meeting:
+        return frozenset()
+    return marked_for_paper(client, election_or_set(client, electorate.name))

@@ -3,6 +3,7 @@
 from dataclasses import dataclass
 
 from quorate_common.sample_members import is_practice
+from quorate_office.election_sets import is_part
 from quorate_office.letters.mailing import LetterElection
 from quorate_proto.v1.election_pb2 import Election
 
@@ -12,6 +13,7 @@ class AnnulledElection(LetterElection):
     """An election whose mail and letters have the officer's `reason`, and no code."""
 
     reason: str = ""
+    is_part: bool = False
 
 
 def describe_annulled(election: Election) -> AnnulledElection:
@@ -26,4 +28,5 @@ def describe_annulled(election: Election) -> AnnulledElection:
         weighted=False,
         has_ended=True,
         reason=election.annulled_because,
+        is_part=is_part(election),
     )

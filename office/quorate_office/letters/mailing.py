@@ -12,7 +12,16 @@ from functools import lru_cache
 from pathlib import Path
 from urllib.parse import quote, urlencode, urlsplit
 
-from quorate_client import Client, ElectionState, LocalError, Meeting, MeetingState, NotFound
+from quorate_client import (
+    Client,
+    ElectionDetails,
+    ElectionSet,
+    ElectionState,
+    LocalError,
+    Meeting,
+    MeetingState,
+    NotFound,
+)
 from quorate_client.errors import local_error
 from quorate_client.files.io import read_file
 from quorate_client.validation import from_microseconds
@@ -20,6 +29,7 @@ from quorate_common.messages import Message
 from quorate_counting.definition import LASTING_CODES, MEMBERS
 from quorate_counting.definition import Definition as PlainDefinition
 from quorate_counting.publishing.markdown import to_text
+from quorate_office.election_sets import join_parts, require_announced
 from quorate_office.election_toml import read_election_file
 from quorate_office.i18n import USUAL_CONVENTIONS, Conventions
 from quorate_office.lan import is_lan_address
@@ -29,6 +39,7 @@ from quorate_office.roll.apply import public_keys_of
 from quorate_office.roll.cards import unended_meetings
 from quorate_office.roll.credentials import Letter
 from quorate_office.roll.links import meeting_link, personal_link
+from quorate_office.sealed.set_definitions import read_definitions
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import (
@@ -84,6 +95,7 @@ class LetterElection:
         has_ended: it is annulled, or a meeting that has ended or is deleted, so its members no
             longer change.
         roll_call: it is an election in which each name stands beside its vote.
+        election_set: the set that it is, or is a part of. `sealed` is then that of one part.
     """
 
     name: str
@@ -108,6 +120,7 @@ class LetterElection:
     revote: bool = False
     has_ended: bool = False
     roll_call: bool = False
+    election_set: ElectionSet | None = field(default=None, compare=False)
 
     @classmethod
     def of_meeting(cls, name: str, terms: MeetingTerms) -> "LetterElection":
@@ -184,7 +197,11 @@ class LetterElection:
         """The fingerprint in groups of four; empty if no ballot is sealed."""
         if self.meeting is not None and self.meeting.charter:
             return _meeting_fingerprint(self.meeting.charter)
-        return "" if self.sealed is None else _election_fingerprint(self.sealed.e)
+        if self.sealed is None:
+            return ""
+        if self.election_set is not None:
+            return _election_fingerprint(self.election_set.terms.hash)
+        return _election_fingerprint(self.sealed.e)
 
 
 @lru_cache(maxsize=8)  # each mail has it several times
@@ -264,6 +281,10 @@ class Mailing:
             return personal_link(site, letter, election="", fingerprint="")
         if ballot.meeting is not None:
             return meeting_link(site, letter, ballot.name, fingerprint=ballot.e)
+        if ballot.election_set is not None:  # the voter has another number in each part
+            whole = ballot.election_set.name
+            unnumbered = letter._replace(number=0)
+            return personal_link(site, unnumbered, election=whole, fingerprint=ballot.e)
         return personal_link(site, letter, election=ballot.name, fingerprint=ballot.e)
 
     @property
@@ -271,7 +292,11 @@ class Mailing:
         """The page of the voting site that states the election's risks and rules."""
         ballot = self.ballot
         page = f"{self.sites[0]}{SMALL_PRINT_PATH}"
-        if ballot is not None and ballot.sealed and not ballot.members_only:
+        if (
+            ballot is not None
+            and ballot.sealed
+            and not (ballot.members_only or ballot.election_set)
+        ):
             return f"{page}?e={ballot.e.replace('-', '')}"
         return self.page_url(SMALL_PRINT_PATH)
 
@@ -366,15 +391,54 @@ def election_from_cluster(client: Client, name: str) -> tuple[LetterElection, bo
 
     It is if the definition's nodes match the profile; otherwise somebody must compare it. Raises
     NotFound, LocalError if the election is over, and Untrusted if it lacks a signature. `name` may
-    also be a meeting's.
+    also be a meeting's or a set's.
     """
     try:
         details = client.get_election_details(name)
     except NotFound as error:
-        return invitation_to(client, _meeting_instead(client, name, error)), True
-    if details.election.state in _OVER:
+        other = _meeting_or_set(client, name, error)
+        if isinstance(other, Meeting):
+            return invitation_to(client, other), True
+        require_announced(other)
+        _require_not_over(other.as_election())
+        return describe_set(client, other)
+    _require_not_over(details.election)
+    election, is_trusted = _describe_election(client, details)
+    if details.election.part_of:
+        election = replace(election, election_set=client.find_set(name))
+    return election.with_read_token(client), is_trusted
+
+
+def _require_not_over(election: Election) -> None:
+    name = election.name
+    if election.state in _OVER:
         text = f"{name} is over, so no letters are needed"
         raise local_error(text, code="election-over", name=name)
+
+
+def describe_set(client: Client, election_set: ElectionSet) -> tuple[LetterElection, bool]:
+    """Like `election_from_cluster`, for a set of which some part is not annulled."""
+    described = [
+        _describe_election(client, client.get_election_details(part.name))
+        for part in election_set.standing
+    ]
+    parts = [part for part, _ in described]
+    whole = election_set.as_election()
+    election = replace(
+        parts[0],
+        name=whole.name,
+        title=whole.title,
+        groups=tuple(whole.groups),
+        ends_us=min(part.ends_us for part in parts),  # they differ if an extension was interrupted
+        weighted=any(part.weighted for part in parts),
+        members_only=whole.members_only,
+        election_set=election_set,
+    )
+    return election.with_read_token(client), all(is_trusted for _, is_trusted in described)
+
+
+def _describe_election(client: Client, details: ElectionDetails) -> tuple[LetterElection, bool]:
+    name = details.election.name
     if details.election.sealed:
         sealed = client.get_sealed_election(name)
         sealed.check()
@@ -391,7 +455,7 @@ def election_from_cluster(client: Client, name: str) -> tuple[LetterElection, bo
         restored_to_us=restore.data_time.ToMicroseconds(),
         restored_at_us=restore.restore_time.ToMicroseconds(),
     )
-    return election.with_read_token(client), is_trusted
+    return election, is_trusted
 
 
 def invitation_to(client: Client, meeting: Meeting) -> LetterElection:
@@ -410,6 +474,8 @@ def is_set_up_in(folder: Path, election: LetterElection) -> bool:
     """
     if not election.sealed:
         return False
+    if election.election_set is not None:
+        return read_definitions(folder, election.election_set) is not None
     for file in folder.glob("*.definition.json"):
         with suppress(LocalError, ValueError):
             if Definition.read(read_file(file, limit=MAX_BYTES)) == election.sealed:
@@ -418,14 +484,16 @@ def is_set_up_in(folder: Path, election: LetterElection) -> bool:
 
 
 def election_or_meeting(client: Client, name: str) -> Election:
-    """Return an election, or a meeting in the same form. Raises NotFound.
+    """Return an election, or a meeting or a set in the same form. Raises NotFound.
 
     Of a meeting, the field `meeting` equals `name`, and the state is OPEN until it ends.
     """
     try:
         return client.get_election(name)
     except NotFound as error:
-        meeting = _meeting_instead(client, name, error)
+        meeting = _meeting_or_set(client, name, error)
+    if isinstance(meeting, ElectionSet):
+        return meeting.as_election()
     has_ended = meeting.state == MeetingState.ENDED
     return Election(
         name=name,
@@ -440,13 +508,15 @@ def election_or_meeting(client: Client, name: str) -> Election:
 def under_way(client: Client) -> list[Election]:
     """Return the elections and meetings that have not ended, without meetings' votes.
 
-    A meeting has only `name`, `meeting`, `groups` and `state`, which is OPEN once it has begun.
+    A set stands for its parts. A meeting has only `name`, `meeting`, `groups` and `state`, which
+    is OPEN once it has begun.
     """
     elections = [
         election
         for election in client.list_elections(page_size=1000, past_decisions=False)
         if election.state in _CURRENT and not election.meeting
     ]
+    elections = join_parts(client, elections)
     for meeting in unended_meetings(client):
         has_begun = meeting.state == MeetingState.OPEN
         state = ELECTION_STATE_OPEN if has_begun else ELECTION_STATE_ANNOUNCED
@@ -455,11 +525,13 @@ def under_way(client: Client) -> list[Election]:
     return elections
 
 
-def _meeting_instead(client: Client, name: str, no_election: NotFound) -> Meeting:
-    """Return the meeting of a name that no election has. Without one, raise the first error."""
+def _meeting_or_set(client: Client, name: str, no_election: NotFound) -> Meeting | ElectionSet:
+    """Return what has a name that no election has. If nothing does, raise the first error."""
     try:
         return client.get_meeting(name)
     except NotFound:
+        if election_set := client.find_set(name):
+            return election_set
         raise no_election from None
 
 
@@ -485,7 +557,7 @@ def _read_election(file: Path) -> LetterElection:
         except ValueError as error:
             raise LocalError(f"{file}: not the definition of a sealed election: {error}") from None
     election_file = read_election_file(file)
-    if election_file.sealed is None:
+    if election_file.sealed is None or election_file.is_set:  # a set has codes of its own
         return LetterElection.of_plain(election_file.name, election_file.definition)
     definition = SetupFolder(file).definition()
     if definition is None:

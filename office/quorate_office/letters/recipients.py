@@ -13,6 +13,7 @@ from quorate_client import Client
 from quorate_office.letters.mailing import LetterElection, Recipients, reasons_for
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.directory import Directory
+from quorate_office.roll.electorates.announced import Electorate
 from quorate_office.roll.languages import language_of
 from quorate_office.roll.roll_copy import PAGE_SIZE, trait_hashes
 from quorate_office.store.database import Store
@@ -38,6 +39,9 @@ Only = Collection[str] | None
 
 class AddressBook:
     """The voters of an election, or without one all. Making it updates the copy of the roll."""
+
+    electorate: Electorate | None = None
+    """The election's own list of voters, if it has one; see `mail.entries`."""
 
     def __init__(self, client: Client, codes: CodeList, election: LetterElection | None) -> None:
         self.directory = Directory(client, codes)

@@ -263,6 +263,13 @@ TEXTS: Mapping[str, str] = {
         "Somebody entered your address to have this link sent again. If that was not you, there "
         "is nothing to do: only you got this e-mail."
     ),
+    "set.one_code": "Your code opens all your ballots in this election, one after the other.",
+    "set.done": (
+        "If you have cast all your ballots, thank you. Otherwise your link goes on where you "
+        "stopped."
+    ),
+    "set.left": "You have not cast all your ballots yet. Still open for you: {titles}",
+    "set.annulled": "This concerns only this ballot. Your others in the election still count.",
     "mail.notice.subject": "Coming up: {title}",
     "mail.notice.text": "You will soon be invited to vote in “{title}”.",
     "mail.notice.next": (
@@ -503,14 +510,20 @@ class Wording:
     def cancelled(self, mailing: Mailing) -> str:
         """Return why an election is annulled, or when a meeting was to be, without markup."""
         if isinstance(mailing.ballot, AnnulledElection):
-            reason = mailing.ballot.reason
-            key = "mail.annulled.restore" if reason == RESTORE_REASON else "mail.annulled.reason"
-            explanation = self.plain(key, reason=one_line(reason))
-            return f"{explanation} {self.plain('mail.annulled.next')}"
+            sentences = [self.annulled_because(mailing.ballot.reason)]
+            sentences.append(self.plain("mail.annulled.next"))
+            if mailing.ballot.is_part:
+                sentences.append(self.plain("set.annulled"))
+            return " ".join(sentences)
         if mailing.ballot is None or not mailing.ballot.opens_us:
             return ""
         starts = self._local_time(mailing, mailing.ballot.opens_us)
         return self.plain("meeting.cancelled", starts=starts)
+
+    def annulled_because(self, reason: str) -> str:
+        """Return the sentence with an officer's or a restore's reason, without markup."""
+        key = "mail.annulled.restore" if reason == RESTORE_REASON else "mail.annulled.reason"
+        return self.plain(key, reason=one_line(reason))
 
     def period(self, mailing: Mailing) -> str:
         """Return the sentence on when to vote, without markup."""
@@ -522,6 +535,8 @@ class Wording:
             paper_key = "meeting.paper"
         else:
             when = self._voting_time(mailing, ballot)
+            if ballot.election_set is not None:
+                when = f"{when} {self.plain('set.one_code')}"
             paper_key = "letter.paper"
         return f"{when} {self.plain(paper_key)}" if ballot.paper else when
 
@@ -607,7 +622,7 @@ class Wording:
         if ballot.e:
             key = "letter.election" if ballot.sealed else "meeting.fingerprint"
             yield key, ballot.e
-        if ballot.sealed is not None:
+        if ballot.sealed is not None and ballot.election_set is None:  # each part has another
             yield "letter.number", str(letter.number)
         if ballot.weight_unit and (ballot.weighted or ballot.meeting):
             if letter.name != guest_name(letter.number):

@@ -3,6 +3,8 @@
 Rule 1. The cancellation is for everybody who has had any mail or a letter about the election.
 Rule 2. An election that was annulled before its first ballot is removed. Its members can be told
         until its name is used again. From then on, the new invitation tells them.
+Rule 3. A part of a set has no mail of its own. Its cancellation is for those members of its groups
+        whom the set's mail has reached. If the whole set is annulled, that has the cancellation.
 """
 
 import json
@@ -10,6 +12,7 @@ from collections.abc import Collection, Sequence
 
 from quorate_client import Client, NotFound
 from quorate_client.errors import local_error
+from quorate_office.election_sets import election_or_set, is_part
 from quorate_office.letters.recipients import printed_numbers
 from quorate_office.mail.deliveries import Batch, Kind, State
 from quorate_office.mail.identity import identity_of
@@ -33,7 +36,7 @@ _ADDRESSES = """SELECT login, email FROM json_each(?) CROSS JOIN members ON logi
 def find_annulled(client: Client, store: Store, name: str) -> Election | None:
     """Return the annulled election of this name, also if it is removed. Raises LocalError."""
     try:
-        election = client.get_election(name)
+        election = election_or_set(client, name)
     except NotFound:
         return find_removed(client, store, name)
     is_annulled = election.state == ELECTION_STATE_ANNULLED
@@ -57,12 +60,13 @@ def find_removed(client: Client, store: Store, name: str) -> Election | None:
         annulled_because=removal.annulled_because,
         definition_hash=identity,
         end_time=removal.remove_time,
+        part_of=removal.part_of,
     )
 
 
-def require_invited(store: Store, election: Election) -> frozenset[str]:
+def require_invited(directory: Directory, election: Election) -> frozenset[str]:
     """Return the login ids that the cancellation is for (rule 1). Raises LocalError if none."""
-    invited = _invited(store, election)
+    invited = _invited(directory, election)
     if not invited:
         problem = f"nobody has had a mail or a letter about {election.name}, so nobody is told"
         raise local_error(problem, code="mail-nobody-invited", name=election.name)
@@ -80,7 +84,7 @@ def find_untold_annulment(directory: Directory, election: Election) -> Untold | 
     ]
     printed = printed_numbers(store, election.name, identity_of(election), CANCELLATION_LETTERS)
     informed = _reached(queue, cancellations) | _logins(store, printed)
-    waiting = sorted(_invited(store, election) - informed)
+    waiting = sorted(_invited(directory, election) - informed)
     addresses = store.query(_ADDRESSES, (json.dumps(waiting), directory.list))
     if not addresses:
         return None
@@ -88,7 +92,8 @@ def find_untold_annulment(directory: Directory, election: Election) -> Untold | 
     missed = failed_addresses(troubled).keys() | stalled_addresses(troubled)
     by_mail = sum(1 for login, email in addresses if email and (login, email) not in missed)
     title = election.title or election.name
-    return Untold(election.name, title, by_mail, len(addresses) - by_mail, was_mailed=bool(batches))
+    was_mailed = bool(batches or queue.batches(election.part_of or election.name))
+    return Untold(election.name, title, by_mail, len(addresses) - by_mail, was_mailed=was_mailed)
 
 
 def find_untold_removal(directory: Directory, name: str) -> Untold | None:
@@ -122,10 +127,21 @@ def _batches(store: Store, election: Election) -> list[Batch]:
     return [batch for batch in MailQueue(store).batches(election.name) if batch.is_about(identity)]
 
 
-def _invited(store: Store, election: Election) -> frozenset[str]:
+def _invited(directory: Directory, election: Election) -> frozenset[str]:
+    if is_part(election):
+        return _invited_to_part(directory, election)
+    store = directory.store
     earlier = [batch for batch in _batches(store, election) if batch.kind != Kind.CANCELLATION]
     printed = printed_numbers(store, election.name, identity_of(election))
     return _reached(MailQueue(store), earlier) | _logins(store, printed)
+
+
+def _invited_to_part(directory: Directory, part: Election) -> frozenset[str]:
+    election_set = directory.client.find_set(part.part_of)
+    if election_set is None or not election_set.standing:
+        return frozenset()
+    members = directory.search(groups=tuple(part.groups)).members
+    return _invited(directory, election_set.as_election()) & {member.login_id for member in members}
 
 
 def _reached(queue: MailQueue, batches: Sequence[Batch]) -> frozenset[str]:

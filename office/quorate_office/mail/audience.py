@@ -7,15 +7,17 @@ them.
 
 import json
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from hashlib import sha256
 from pathlib import Path
 
 from quorate_client import (
     Client,
     ElectionDetails,
+    ElectionSet,
     ElectionState,
     GetResultsOutcome,
+    LocalError,
     NotFound,
     SealedElection,
 )
@@ -24,10 +26,12 @@ from quorate_counting.definition import LASTING_CODES, Definition
 from quorate_counting.display import visible
 from quorate_counting.publishing.markdown import to_text
 from quorate_counting.publishing.publication import Publication
+from quorate_office.election_sets import is_part, is_whole_set, require_announced
 from quorate_office.election_toml import read_election_file
 from quorate_office.letters.annulled import describe_annulled
 from quorate_office.letters.mailing import (
     LetterElection,
+    describe_set,
     election_from_cluster,
     election_or_meeting,
 )
@@ -35,13 +39,15 @@ from quorate_office.letters.recipients import AddressBook, Only
 from quorate_office.mail.annulment_mail import find_annulled, require_invited
 from quorate_office.mail.identity import identity_of as identity_of  # noqa: PLC0414 - its released path
 from quorate_office.mail.meeting_mail import MeetingMail, find_meeting_mail
-from quorate_office.mail.participation import Participation, logins_of, meeting_participation
+from quorate_office.mail.participation import Participation, marked_for_paper, meeting_participation
 from quorate_office.mail.queue import Kind
+from quorate_office.mail.set_results import PartResult, with_part_voters
 from quorate_office.named_votes import find_roll_call
 from quorate_office.publishing import fetch_publication
 from quorate_office.refusal import require_no_paper_awaited, require_reviewed
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.directory import Directory
+from quorate_office.roll.electorates.sets import SetElectorate
 from quorate_office.roll_call import RollCall
 from quorate_office.rounds import with_rounds
 from quorate_proto.signing.encoding import from_json
@@ -71,6 +77,8 @@ class Audience:
         roll_call: who voted how, for the result of a roll call.
         wording: the paragraphs of a board's decision, which each mail with its link has in full.
         decision: the election, if it is a board's decision and the mail has its link.
+        part_results: the results of a set, which has no `publication`.
+        ballots_left: for a set's reminder, the titles of what those who have begun have left.
     """
 
     election: LetterElection
@@ -90,6 +98,14 @@ class Audience:
     roll_call: RollCall | None = None
     wording: Sequence[str] = ()
     decision: Election | None = None
+    part_results: Sequence[PartResult] = ()
+    ballots_left: Mapping[str, Sequence[str]] = field(default_factory=dict[str, Sequence[str]])
+
+    @property
+    def publications(self) -> list[Publication]:
+        """The results that the mail reports: none, an election's, or those of a set's parts."""
+        results = (self.publication, *(part.publication for part in self.part_results))
+        return [publication for publication in results if publication is not None]
 
     @property
     def readers(self) -> frozenset[str] | None:
@@ -110,9 +126,9 @@ class Audience:
             Kind.RESULTS: self.changes,
             Kind.CANCELLATION: self.election.ends_us,
         }
-        if self.publication and self.publication.corrections.remarks:
-            remark = self.publication.corrections.remarks[-1]
-            events[Kind.RESULTS] = f"{self.changes}{remark.at_us}"
+        remarks = [remark for result in self.publications for remark in result.corrections.remarks]
+        if remarks:
+            events[Kind.RESULTS] = f"{self.changes}{max(remark.at_us for remark in remarks)}"
         return f"{self.identity} {events.get(kind, '')}".strip()
 
 
@@ -140,6 +156,10 @@ def find_subject(
     if kind == Kind.CANCELLATION:
         return _cancellation_subject(Directory(client, codes), name)
     election = election_or_meeting(client, name)
+    if kind != Kind.CORRECTION:
+        require_whole_set(election)
+    if is_whole_set(election):
+        return _set_subject(client, name, kind, language)
     if election.meeting:
         require_whole_meeting(election)
         if kind.has_code:
@@ -160,7 +180,7 @@ def _cancellation_subject(directory: Directory, name: str) -> Audience:
     election = find_annulled(directory.client, directory.store, name)
     if election is None:
         return _meeting_subject(directory, name, Kind.CANCELLATION)
-    invited = require_invited(directory.store, election)
+    invited = require_invited(directory, election)
     described = describe_annulled(election)
     return Audience(
         described, identity_of(election), letters=(), skipped={}, only=(), invited=invited
@@ -187,6 +207,62 @@ def _results_subject(client: Client, name: str, election: Election, language: st
     )
 
 
+def _set_subject(client: Client, name: str, kind: Kind, language: str) -> Audience:
+    """Return the subject of a mail about a whole set."""
+    election_set = client.find_set(name)
+    if election_set is None:
+        raise NotFound(f"{name} was annulled just now")
+    require_announced(election_set)
+    whole = election_set.as_election()
+    if kind == Kind.RESULTS:
+        return _set_results_subject(client, election_set, language)
+    _check_open(whole, kind)
+    if kind == Kind.RESTORE:
+        require_restored(whole)
+    if kind == Kind.EXTENSION:
+        for part in election_set.standing:  # an extension may have been interrupted
+            _check_extended(client.get_election_details(part.name))
+    described, is_verified = describe_set(client, election_set)
+    subject = Audience(
+        described, identity_of(whole), letters=(), skipped={}, only=(), is_verified=is_verified
+    )
+    if kind == Kind.CORRECTION:  # the notices that all parts have
+        definition = client.get_election_details(election_set.standing[0].name).definition
+        corrected = _with_corrections(described, ElectionDetails(whole, definition, None))
+        return replace(subject, election=corrected, changes=digest_ballot_changes(whole))
+    if kind == Kind.INVITATION:
+        return subject
+    return replace(subject, on_paper=marked_for_paper(client, whole))
+
+
+def _set_results_subject(client: Client, election_set: ElectionSet, language: str) -> Audience:
+    if not election_set.standing:
+        raise _no_result(election_set.name)
+    results = list[PartResult]()
+    changes = ""
+    for part in election_set.parts:
+        if part.annulled_because:
+            results.append(PartResult(part))
+            continue
+        publication = _publication(client, part.name, language)
+        require_reviewed(publication)
+        sealed = client.get_sealed_election(part.name, e=part.sealed) if part.sealed else None
+        results.append(PartResult(part, with_rounds(client, publication, with_tokens=True), sealed))
+        changes += "".join(result.casting_vote for result in publication.results)
+    described, _ = describe_set(client, election_set)
+    may_know = described.sealed is None or described.officers_see_voters
+    return Audience(
+        described,
+        identity_of(election_set.as_election()),
+        letters=(),
+        skipped={},
+        only=(),
+        changes=changes,
+        participation=None if may_know else Participation(),  # otherwise each part tells
+        part_results=results,
+    )
+
+
 def _voting_subject(client: Client, name: str, election: Election, kind: Kind) -> Audience:
     """Return the subject of a mail that lets its reader vote."""
     _check_open(election, kind)
@@ -205,8 +281,8 @@ def _voting_subject(client: Client, name: str, election: Election, kind: Kind) -
         details = client.get_election_details(name)
         corrected = _with_corrections(described, details)
         return replace(subject, election=corrected, changes=digest_ballot_changes(details.election))
-    if kind != Kind.INVITATION and election.HasField("paper"):
-        return replace(subject, on_paper=_marked_for_paper(client, election))
+    if kind != Kind.INVITATION:
+        return replace(subject, on_paper=marked_for_paper(client, election))
     return subject
 
 
@@ -235,10 +311,15 @@ def _with_corrections(election: LetterElection, details: ElectionDetails) -> Let
     return replace(election, notices=notices, withdrawn=tuple(withdrawn), revote=revote)
 
 
-def _marked_for_paper(client: Client, election: Election) -> frozenset[str]:
-    """Return the login ids of those who vote on paper."""
-    numbers = (mark.number for mark in client.list_paper_marks(election.name))
-    return logins_of(client, election.electorate, numbers)
+def with_ballots_left(book: AddressBook, audience: Audience) -> Audience:
+    """Add what the readers of a set's reminder have left. Only sending needs that."""
+    election_set = audience.election.election_set
+    if election_set is None or not isinstance(book.electorate, SetElectorate):
+        return audience
+    titles = {part.name: part.title for part in election_set.parts}
+    left = book.electorate.ballots_left() or {}
+    ballots_left = {login: [titles[name] for name in names] for login, names in left.items()}
+    return replace(audience, ballots_left=ballots_left)
 
 
 def with_participation(client: Client, book: AddressBook, audience: Audience) -> Audience:
@@ -247,12 +328,14 @@ def with_participation(client: Client, book: AddressBook, audience: Audience) ->
     if audience.meeting:
         participation = meeting_participation(client, name, audience.meeting.news.results)
         return replace(audience, participation=participation)
+    if audience.part_results and book.electorate is not None:
+        results = with_part_voters(client, audience.part_results, book.electorate, audience.only)
+        return replace(audience, part_results=results)
     election = client.get_election(name)
     if election.HasField("delete_time"):  # nobody can tell any more
         return replace(audience, participation=None)
     participation = Participation(
-        voted=book.voted(audience.only),
-        on_paper=_marked_for_paper(client, election) if election.HasField("paper") else frozenset(),
+        voted=book.voted(audience.only), on_paper=marked_for_paper(client, election)
     )
     return replace(audience, participation=participation)
 
@@ -294,6 +377,13 @@ def require_whole_meeting(subject: Election) -> None:
         raise local_error(problem, code="mail-meeting", name=subject.meeting)
 
 
+def require_whole_set(subject: Election) -> None:
+    """Raise LocalError for one part of a set. Only a change of its ballot is mailed alone."""
+    if is_part(subject):
+        problem = f"this is a part of {subject.part_of}; send the whole election's mail instead"
+        raise local_error(problem, code="mail-part", name=subject.part_of)
+
+
 def _check_open(election: Election, kind: Kind) -> None:
     name = election.name
     if election.state == ElectionState.ANNOUNCED and kind == Kind.REMINDER:
@@ -333,8 +423,12 @@ def _planned_election(client: Client, name: str) -> LetterElection:
     try:
         details = client.get_election_details(name)
     except NotFound:
+        if client.find_set(name):
+            described, _ = election_from_cluster(client, name)
+            return described
         definition = Definition.from_json(from_json(client.get_draft(name).definition))
         return replace(LetterElection.of_plain(name, definition), codes="")
+    require_whole_set(details.election)
     _check_open(details.election, Kind.NOTICE)
     return _describe_announced(client, details)
 
@@ -353,6 +447,10 @@ def _publication(client: Client, name: str, language: str) -> Publication:
     results = client.get_results(name)
     if results.outcome != GetResultsOutcome.AVAILABLE:
         require_no_paper_awaited(client, name)
-        problem = f"the result of {name} is not published; see `quorate election result`"
-        raise local_error(problem, code="mail-no-result", name=name)
+        raise _no_result(name)
     return fetch_publication(client, name, results, language=language)
+
+
+def _no_result(name: str) -> LocalError:
+    problem = f"the result of {name} is not published; see `quorate election result`"
+    return local_error(problem, code="mail-no-result", name=name)

@@ -25,6 +25,7 @@ from quorate_office.letters.wording import Wording
 from quorate_office.mail.message import LOGO_ID, Mail, one_line
 from quorate_office.mail.participation import Participation
 from quorate_office.mail.queue import Kind
+from quorate_office.mail.set_results import PartResult, SetResultWriter
 from quorate_office.organisation.colour import USUAL_COLOUR
 from quorate_office.organisation.mail_account import SettingError, check_line
 from quorate_office.roll.credentials import Letter
@@ -101,6 +102,8 @@ class Composer:
         participation: who has voted, for a result.
         roll_call: who voted how, for the result of a roll call.
         ballot_wording: the paragraphs of a board's decision, for a mail with its link.
+        part_results: the results of a set.
+        ballots_left: for a set's reminder, the titles of what those who have begun have left.
     """
 
     def __init__(  # noqa: PLR0913 - all that a mail is made of
@@ -117,6 +120,8 @@ class Composer:
         participation: Participation | None = None,
         roll_call: RollCall | None = None,
         ballot_wording: Sequence[str] = (),
+        part_results: Sequence[PartResult] = (),
+        ballots_left: Mapping[str, Sequence[str]] | None = None,
     ) -> None:
         if mailing.ballot is None:
             raise ValueError("mail is about one election")
@@ -134,6 +139,9 @@ class Composer:
         self._text = cache(self._wording.plain)  # most texts are the same for every voter
         self._title = one_line(self._election.title or self._election.name)
         self._news = NewsWriter(news, mailing, language)
+        self._set_result = SetResultWriter(part_results, mailing, language)
+        self._is_set_result = bool(part_results)
+        self._ballots_left = ballots_left or {}
 
         text, subject = self._wording.reworded(words.text, words.subject)
         self._subject = subject.strip() or self._standard("subject")
@@ -149,6 +157,8 @@ class Composer:
 
     def _detail_paragraphs(self) -> list[str]:
         """Return the paragraphs between the news and the button, the same for all voters."""
+        if self._is_set_result:
+            return []
         if self._publication:
             return describe_election(
                 self._publication,
@@ -213,8 +223,13 @@ class Composer:
         small_print_url = self._mailing.small_print_url if self._kind.has_code else ""
         passages = self._news.passages(news_of or letter.name, proxy_link)
         body = _Body(
-            paragraphs=[greeting, *self._opening, *self._news.preface(self._kind, passages)],
-            passages=[*passages, *self._other_rounds],
+            paragraphs=[
+                greeting,
+                *self._opening,
+                *self._left_to_do(letter),
+                *self._news.preface(self._kind, passages),
+            ],
+            passages=[*passages, *self._other_rounds, *self._set_result.passages(letter.name)],
             details=[*self._details, *self._own_ballot(letter)],
             button=self._button(letter),
             absent=_Link(self._text("meeting.absent"), proxy_link),
@@ -272,6 +287,11 @@ class Composer:
             small_print_label=body.small_print.label,
         )
 
+    def _left_to_do(self, letter: Letter) -> list[str]:
+        """Return the paragraph for a reader who has cast only some of their ballots."""
+        titles = self._ballots_left.get(letter.name)
+        return [self._text("set.left", titles=one_line(", ".join(titles)))] if titles else []
+
     def _own_ballot(self, letter: Letter) -> list[str]:
         """Return the paragraph on whether a ballot stands in a result's reader's name."""
         if self._participation is None:
@@ -292,6 +312,8 @@ class Composer:
                 period,
                 self._text("mail.revote" if self._election.revote else "mail.no_revote"),
             ]
+        if self._kind in {Kind.REMINDER, Kind.EXTENSION} and self._election.election_set:
+            return [period, self._text("set.done")]
         if self._kind in _TEXT_AFTER_PERIOD:
             return [period, self._text(_TEXT_AFTER_PERIOD[self._kind])]
         return [period]
@@ -301,6 +323,10 @@ class Composer:
         if self._kind.has_code:
             label = "meeting.open" if self._election.meeting else "mail.vote"
             return _Link(self._text(label), self._mailing.link(letter))
+        if self._is_set_result:
+            is_checked = self._election.sealed is not None and bool(letter.code)
+            label = "mail.results.check" if is_checked else "mail.results.open"
+            return _Link(self._text(label), self._set_result.link(letter.name))
         if self._publication is None:
             return _Link("", "")
         page = self._mailing.page_url("result")
@@ -330,6 +356,8 @@ class Composer:
 
     def _reference(self, letter: Letter) -> list[str]:
         """Return the lines at the mail's foot, for voters who check."""
+        if self._is_set_result and self._election.e:
+            return [f"{self._text('letter.election')}{self._text('colon')} {self._election.e}"]
         if not self._kind.has_code:
             about_sealed = self._publication.about_sealed if self._publication else ()
             return [one_line(line) for line in about_sealed[:FOOTER_LINES]]

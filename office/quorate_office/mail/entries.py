@@ -16,8 +16,10 @@ from quorate_common.messages import Message
 from quorate_counting.definition import ELECTION_CODES
 from quorate_office.letters.mailing import LetterElection, reasons_for
 from quorate_office.letters.recipients import AddressBook, Only
+from quorate_office.mail.participation import logins_of
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.electorates.announced import Electorate
+from quorate_office.roll.electorates.sets import SetElectorate, find_electorate
 from quorate_office.roll.electorates.upkeep import replace_misdirected
 from quorate_office.roll.roll_copy import PAGE_SIZE, in_pages
 from quorate_proto.signing.electorate import GUEST, OWN_KEYS
@@ -41,8 +43,8 @@ _MISSING = Message(
 class _Version(NamedTuple):
     """The state of an electorate and of the code list, from which letters are made."""
 
-    log_root: bytes
-    checksum: int
+    heads: Sequence[tuple[bytes, int]]
+    """The root and the checksum of each part."""
     list_revision: int
 
 
@@ -64,13 +66,14 @@ def address_book(
     """
     if election is None or not election.codes:
         return AddressBook(client, codes, election)
-    electorate = Electorate.of(client, codes, election.name)
+    electorate = find_electorate(client, codes, election.name)
     if electorate is None:
         raise LocalError(f"{election.name}: its list of voters is deleted, so nobody is written to")
     if electorate.is_meeting and not election.has_ended:
         electorate.sync()
-    replace_misdirected(client, codes, [electorate])
-    return _ElectorateBook(client, codes, election, electorate, is_final=is_final)
+    replace_misdirected(client, codes, electorate.parts)
+    book = _SetBook if isinstance(electorate, SetElectorate) else _ElectorateBook
+    return book(client, codes, election, electorate, is_final=is_final)
 
 
 class _ElectorateBook(AddressBook):
@@ -86,9 +89,12 @@ class _ElectorateBook(AddressBook):
         is_final: bool,
     ) -> None:
         super().__init__(client, codes, election)
+        self.electorate = electorate
         self._electorate = electorate
         self._is_derived = electorate.kind == ELECTION_CODES
-        self._log_rows = client.get_roll_head(electorate=electorate.id).rows
+        self._log_rows = {
+            part.id: client.get_roll_head(electorate=part.id).rows for part in electorate.parts
+        }
         self._next_look_at = inf if is_final and not electorate.is_meeting else 0.0
         self._changed_numbers: set[int] = set()
         self._lacking_code: set[str] = set()  # login ids whose lasting code this folder lacks
@@ -119,8 +125,9 @@ class _ElectorateBook(AddressBook):
         return [listed[login] for login in sorted(set(only)) if login in listed]
 
     def _version(self) -> _Version:
-        head = self._client.get_roll_head(electorate=self._electorate.id)
-        return _Version(head.root, head.checksum, self.directory.codes.rows.status.revision)
+        heads = [self._client.get_roll_head(electorate=part.id) for part in self._electorate.parts]
+        revision = self.directory.codes.rows.status.revision
+        return _Version([(head.root, head.checksum) for head in heads], revision)
 
     def is_current(self, letter: Letter) -> bool:
         if time.monotonic() >= self._next_look_at:
@@ -133,13 +140,18 @@ class _ElectorateBook(AddressBook):
     def _look_for_changes(self) -> None:
         """Note the entries that have changed since this book was made."""
         try:
-            rows = self._client.get_roll_log(after=self._log_rows, electorate=self._electorate.id)
+            for part_id, seen_rows in self._log_rows.items():
+                rows = self._client.get_roll_log(after=seen_rows, electorate=part_id)
+                self._note_changed(part_id, {change["number"] for change in _changes_in(rows)})
+                self._log_rows[part_id] += len(rows)
         except NotDone:  # then nobody can replace a code either
             self._next_look_at = time.monotonic() + _LOOK_AGAIN_S
             return
-        self._changed_numbers.update(change["number"] for change in _changes_in(rows))
-        self._log_rows += len(rows)
-        self._next_look_at = time.monotonic() + LOOK_EVERY_S
+        self._next_look_at = time.monotonic() + LOOK_EVERY_S * len(self._log_rows)
+
+    def _note_changed(self, electorate_id: bytes, numbers: set[int]) -> None:
+        del electorate_id  # there is only one
+        self._changed_numbers |= numbers
 
     def voted(self, only: Only = None) -> frozenset[str] | None:
         electorate = self._electorate
@@ -189,8 +201,9 @@ class _ElectorateBook(AddressBook):
         name = self._electorate.name
         key = (name, _MARK_SUBJECT, self._electorate.id.hex())
         sql = "SELECT id, seen FROM mail_marks WHERE (election, subject, scope) = (?, ?, ?)"
+        log_rows = sum(self._log_rows.values())
         for mark, seen_rows in self.store.query(sql, key):
-            new_rows = self._log_rows - seen_rows
+            new_rows = log_rows - seen_rows
             if new_rows == 0:
                 return int(mark)
             if 0 < new_rows <= _MAX_FOLLOWED_ROWS and self._follow_log(mark, seen_rows):
@@ -201,7 +214,7 @@ class _ElectorateBook(AddressBook):
             # The election's other marks go too: they cannot know which entries have changed.
             database.execute("DELETE FROM mail_marks WHERE election = ?", (name,))
             insert = "INSERT INTO mail_marks VALUES (NULL, ?, ?, ?, ?)"
-            mark = database.execute(insert, (*key, self._log_rows)).lastrowid or 0
+            mark = database.execute(insert, (*key, log_rows)).lastrowid or 0
             rows = [(mark, login) for login in logins]
             database.executemany("INSERT INTO mail_marked VALUES (?, ?)", rows)
         return mark
@@ -222,12 +235,39 @@ class _ElectorateBook(AddressBook):
             logins += [entry.name for entry in entries if entry.group != GUEST]
         with self.store.transaction(sync=False) as database:
             update = "UPDATE mail_marks SET seen = ? WHERE id = ?"
-            if not database.execute(update, (self._log_rows, mark)).rowcount:
+            if not database.execute(update, (self._log_rows[electorate_id], mark)).rowcount:
                 return False
             for login in logins:
                 database.execute("REPLACE INTO mail_marked VALUES (?, ?)", (mark, login))
                 database.execute("REPLACE INTO mail_changes (login) VALUES (?)", (login,))
         return True
+
+
+class _SetBook(_ElectorateBook):
+    """The address book of a set, in which each member has one letter for all their ballots."""
+
+    def excluded(self, only: Only = None) -> frozenset[str]:
+        """Return the members of the set's groups who have no ballot at all."""
+        lacking = set[str]()
+        for part in self._electorate.parts:
+            lacking |= self._client.who_is_excluded(part.name)
+        if only is not None:
+            lacking.intersection_update(only)
+        return frozenset(lacking - {entry.name for entry in self._electorate.entries(lacking)})
+
+    def voted(self, only: Only = None) -> frozenset[str] | None:
+        del only  # the others do no harm
+        return self._electorate.voted()
+
+    def _note_changed(self, electorate_id: bytes, numbers: set[int]) -> None:
+        """Note all entries of these members, since a letter has the number of just one."""
+        if logins := logins_of(self._client, electorate_id, numbers):
+            for part in self._electorate.parts:
+                self._changed_numbers.update(entry.number for entry in part.entries(logins))
+
+    def _follow_log(self, mark: int, seen_rows: int) -> bool:
+        del mark, seen_rows  # a mark has only the sum of the parts' rows
+        return False
 
 
 def _changes_in(log_rows: Sequence[bytes]) -> list[dict[str, Any]]:

@@ -22,6 +22,7 @@ from typing import NamedTuple
 from quorate_client import Client, NotDone
 from quorate_client.errors import LocalError, local_error
 from quorate_office import sharing
+from quorate_office.election_sets import is_part
 from quorate_office.i18n import Edge
 from quorate_office.letters.mailing import (
     election_or_meeting,
@@ -35,6 +36,7 @@ from quorate_office.mail.audience import (
     Audience,
     find_subject,
     who_has_voted,
+    with_ballots_left,
     with_participation,
     with_voters,
 )
@@ -220,6 +222,8 @@ class Mailer(Carrier, Reminders, Tracking):
             participation=subject.participation,
             roll_call=subject.roll_call,
             ballot_wording=subject.wording,
+            part_results=subject.part_results,
+            ballots_left=subject.ballots_left,
         )
 
     def check_account(self, plan: Plan) -> None:
@@ -245,7 +249,11 @@ class Mailer(Carrier, Reminders, Tracking):
         self, client: Client, name: str, logins: Collection[str]
     ) -> Request | None:
         """Return the resend that brings voters their new codes, if the invitations are out."""
-        batches = self.batches(election_or_meeting(client, name))
+        subject = election_or_meeting(client, name)
+        if is_part(subject):
+            subject = election_or_meeting(client, subject.part_of)
+        name = subject.name
+        batches = self.batches(subject)
         if not any(batch.kind == Kind.INVITATION for batch in batches):
             return None
         book = self._subject(client, Request(name)).book
@@ -339,7 +347,7 @@ class Mailer(Carrier, Reminders, Tracking):
         subject = find_subject(client, request.election, request.kind, language, codes)
         if not subject.is_verified:
             subject = replace(subject, is_verified=is_set_up_in(self._folder, subject.election))
-        is_final = subject.publication is not None
+        is_final = bool(subject.publications)
         return _Voters(subject, address_book(client, codes, subject.election, is_final=is_final))
 
     def _find_voters(self, client: Client, request: Request, *, is_whole: bool = False) -> _Voters:
@@ -359,6 +367,8 @@ class Mailer(Carrier, Reminders, Tracking):
         audience = replace(audience, only=only)
         if request.kind == Kind.RESULTS:
             audience = with_participation(client, book, audience)
+        if request.kind == Kind.REMINDER:
+            audience = with_ballots_left(book, audience)
         return _Voters(audience, book)
 
     def _refresh_voters(self, client: Client, request: Request, former: _Voters) -> _Voters:

@@ -8,9 +8,11 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from quorate_client import Client
+from quorate_office.election_sets import is_whole_set
 from quorate_office.letters.outcomes import ItemResult
 from quorate_office.letters.wording import Wording
 from quorate_office.roll.roll_copy import in_pages
+from quorate_proto.v1.election_pb2 import Election
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -80,6 +82,18 @@ def _members_with_ballot(
         used_cards = client.list_entries(electorate, numbers=cards, voted_in=vote)
         represented += [member_by_card[card.number] for card in used_cards]
     return logins_of(client, electorate, represented).union(logins)
+
+
+def marked_for_paper(client: Client, election: Election) -> frozenset[str]:
+    """Return the login ids of those who vote on paper, in an election or in any part of a set."""
+    if not election.HasField("paper"):
+        return frozenset()
+    election_set = client.find_set(election.name) if is_whole_set(election) else None
+    logins = set[str]()
+    for part in election_set.standing if election_set else [election]:
+        numbers = (mark.number for mark in client.list_paper_marks(part.name))
+        logins |= logins_of(client, part.electorate, numbers)
+    return frozenset(logins)
 
 
 def logins_of(client: Client, electorate: bytes, numbers: Iterable[int]) -> frozenset[str]:

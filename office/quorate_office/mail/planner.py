@@ -103,7 +103,7 @@ class Plan:
     @property
     def ends_too_late(self) -> bool:
         """Whether the limits would keep some voters' codes until voting is over."""
-        if self.to_send == 0 or self.audience.publication is not None:
+        if self.to_send == 0 or self.audience.publications:
             return False
         if self.audience.election.has_ended:  # as for a cancellation
             return False

@@ -29,7 +29,7 @@ from quorate_office.letters.news import News, NewsWriter
 from quorate_office.letters.render import has_room_for_words, write_folder, write_pages, write_table
 from quorate_office.letters.wording import Wording
 from quorate_office.mail.annulment_mail import require_invited
-from quorate_office.mail.audience import identity_of
+from quorate_office.mail.audience import identity_of, require_whole_set
 from quorate_office.mail.compose import Words
 from quorate_office.mail.entries import address_book
 from quorate_office.mail.mailer import Mailer
@@ -279,9 +279,10 @@ def _find_subject(client: Client | None, codes: CodeList, order: Order) -> _Subj
             meeting.election, identity=identity_of(topic), meeting=meeting, readers=meeting.readers
         )
     if order.kind == Kind.CANCELLATION and topic.annulled_because and not topic.meeting:
-        invited = require_invited(Directory(client, codes).store, topic)
+        invited = require_invited(Directory(client, codes), topic)
         return _Subject(describe_annulled(topic), identity=identity_of(topic), readers=invited)
     _require_invitation(order)
+    require_whole_set(topic)
     election, is_verified = election_from_cluster(client, name)
     return _Subject(election, is_verified or is_set_up_in(folder, election), identity_of(topic))
 

@@ -16,8 +16,9 @@ from quorate_client import Client, ElectionState, Meeting, MeetingState
 from quorate_client.errors import local_error
 from quorate_client.validation import from_microseconds
 from quorate_common.messages import Message
+from quorate_office.election_sets import join_parts
 from quorate_office.letters.mailing import election_or_meeting
-from quorate_office.mail.audience import require_whole_meeting
+from quorate_office.mail.audience import require_whole_meeting, require_whole_set
 from quorate_office.mail.planner import Request
 from quorate_office.mail.planning import REMINDER_GAP_S
 from quorate_office.mail.queue import PENDING, Kind, MailQueue
@@ -50,6 +51,7 @@ class Reminders:
         """Schedule reminders, with `clear` instead of the others. Raises SettingError too."""
         subject = election_or_meeting(client, election)
         require_whole_meeting(subject)
+        require_whole_set(subject)
         for due in times:
             if subject.meeting:
                 _check_meeting_reminder_time(due, client.get_meeting(election))
@@ -149,7 +151,8 @@ def _is_under_way(queue: MailQueue, note: Note) -> bool:
 
 def _states(client: Client, names: Collection[str]) -> dict[str, int]:
     """Return the elections' states by name. A meeting counts as OPEN until it is due to begin."""
-    elections = client.list_elections(past_decisions=False)
+    listed = client.list_elections(past_decisions=False)
+    elections = join_parts(client, (entry for entry in listed if entry.part_of in {"", *names}))
     states: dict[str, int] = {election.name: election.state for election in elections}
     if any(name not in states for name in names):
         for meeting in unended_meetings(client):

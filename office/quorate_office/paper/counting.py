@@ -486,6 +486,26 @@ def finish(poll: Poll, confirmation: Confirmation) -> Finished:
     return send(poll)
 
 
+def unmarked_parts(poll: Poll) -> list[Poll]:
+    """Return the parts of a set that wait for papers, though nobody is marked in them.
+
+    After a restore, that needs a look at the return slips, so those parts are left out.
+    """
+    waiting = [part for part in poll.parts if part.is_awaited and not part.marks]
+    return [part for part in waiting if not may_lack_marks(part)]
+
+
+def finish_unmarked(poll: Poll) -> list[str]:
+    """Stop waiting for papers in a set's `unmarked_parts`, and return their names."""
+    without_papers = Confirmation(
+        seen="", is_sure=True, tellers=(), accepts_missing=False, has_compared=False
+    )
+    parts = unmarked_parts(poll)
+    for part in parts:
+        finish(part, without_papers)
+    return [part.name for part in parts]
+
+
 def _confirm_as_seen(poll: Poll, confirmation: Confirmation) -> None:
     summary = summarize(poll)
     if summary.marks and not summary.is_confirmed:

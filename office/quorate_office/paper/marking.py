@@ -7,10 +7,11 @@ Rule 1. Only the outcome DONE allows a paper. After any exception, hand out noth
 Rule 2. One attempt is one signed action, however often it is sent. Another attempt for the same
         member gets ALREADY_MARKED.
 Rule 3. A sealed mark's key derives from the electorate's secret, so every desk can cast its paper.
+Rule 4. In a set, a member is marked for all their ballots, in order. Each has its own outcome.
 """
 
 import re
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Sequence
 from contextlib import suppress
 from datetime import datetime
 from hashlib import sha256
@@ -21,6 +22,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from quorate_client import (
     ActionOutcome,
+    LocalError,
     Meeting,
     MeetingVote,
     NotFound,
@@ -29,8 +31,9 @@ from quorate_client import (
 )
 from quorate_client.errors import local_error
 from quorate_client.validation import from_microseconds
-from quorate_common.messages import Message
+from quorate_common.messages import Message, message_of
 from quorate_counting.display import quoted
+from quorate_office.election_sets import about_part, is_blocked_in_set
 from quorate_office.elections.corrections import find_login, require_electorate
 from quorate_office.meetings import members as meeting_members
 from quorate_office.paper.poll import Poll, unexpected
@@ -52,13 +55,14 @@ MAX_FOUND = 50
 _SLIP = re.compile(r"quorate.slip.([0-9a-f]{8}).([0-9]{1,18})", re.IGNORECASE)
 _NUMBER = re.compile(r"[0-9]{1,18}")
 _KEY_TAG = tag("paper-key")
-_OUTCOMES_ABOUT_MEMBER = {
+_OUTCOMES_ABOUT_MEMBER = (
     ActionOutcome.DONE,
-    ActionOutcome.HAS_CAST,
     ActionOutcome.ALREADY_MARKED,
+    ActionOutcome.HAS_CAST,
     ActionOutcome.HAS_OWN_KEYS,
     ActionOutcome.NOT_ENTITLED,
-}
+)
+"""The first of them that any of a member's ballots has stands for all."""
 _OUTCOMES_ABOUT_POLL = {
     ActionOutcome.ELECTION_ANNULLED,
     ActionOutcome.ELECTION_CLOSED,
@@ -92,16 +96,31 @@ class Person(NamedTuple):
 
 
 class Marked(NamedTuple):
-    """The answer to a mark. `at` is the time of an earlier one."""
+    """The answer to a mark. `at` is the time of an earlier one.
+
+    In a set, `ballots` has each ballot's title and outcome. `outcome` is DONE if any of them is.
+    """
 
     outcome: ActionOutcome
     person: Person
     at: datetime | None = None
+    ballots: Sequence[tuple[str, ActionOutcome]] = ()
 
 
 def everybody(poll: Poll) -> list[Person]:
     """Return the members of the electorate, by name."""
-    return _people(poll, poll.client.list_entries(poll.election.electorate))
+    return _people(poll, _named_entries(poll, None))
+
+
+def ballots_of(poll: Poll, people: Iterable[Person]) -> dict[str, list[tuple[Poll, Person]]]:
+    """Return each member's ballots by login id: the part of a set, and who they are in it."""
+    if not poll.parts:
+        return {person.login: [(poll, person)] for person in people}
+    ballots: dict[str, list[tuple[Poll, Person]]] = {person.login: [] for person in people}
+    for part in poll.parts:
+        for person in _people(part, _named_entries(part, ballots)):
+            ballots[person.login].append((part, person))
+    return ballots
 
 
 def by_members(poll: Poll, members: Collection[int]) -> list[Person]:
@@ -147,12 +166,12 @@ def search(poll: Poll, text: str) -> list[Person]:
     digits = text.replace("-", "").replace(" ", "")  # the number on a slip
     number = _NUMBER.search(digits) if digits.isdecimal() else None
     entries = _entries(poll, [int(number[0])]) if number else []
-    matches = {entry.number: entry for entry in entries}
+    matches = {entry.name: entry for entry in entries}
     for names in in_pages(logins):
         if len(matches) > MAX_FOUND:
             break
-        for entry in poll.client.list_entries(poll.election.electorate, names=names):
-            matches[entry.number] = entry
+        for entry in _named_entries(poll, names):
+            matches[entry.name] = entry
     return _people(poll, matches.values())
 
 
@@ -223,7 +242,8 @@ def _find_scanned(poll: Poll, text: str) -> list[Person]:
     if code := meeting_members.code_in(text):
         with suppress(Unauthenticated):
             voter = poll.client.voter_by_code(code=code)
-            if voter.electorate in {b"", election.electorate}:  # a lasting code, or this poll's
+            own_ids = {counted.election.electorate for counted in poll.counted_polls}
+            if voter.electorate in {b"", *own_ids}:  # a lasting code, or this poll's
                 return _by_login(poll, voter.name)
     return []
 
@@ -235,13 +255,13 @@ def mark(poll: Poll, person: Person, *, attempt: bytes) -> Marked:
     """
     if not poll.is_marking:
         raise poll.refusal()
+    if poll.parts:
+        return _mark_in_set(poll, person, attempt)
     if not person.number:
         return Marked(ActionOutcome.NOT_ENTITLED, person)
     secret = poll.secret()  # a folder without it has no business with this electorate's marks
     poll.register()
-    sql = "SELECT 1 FROM paper_counts WHERE subject = ? AND marks IS NOT NULL"
-    if poll.is_awaited and poll.store.query(sql, (poll.subject,)):
-        raise already_confirmed()
+    _require_unconfirmed(poll)
 
     public_key = b""
     if poll.sealed:  # rule 3
@@ -263,6 +283,28 @@ def mark(poll: Poll, person: Person, *, attempt: bytes) -> Marked:
     return Marked(result.outcome, person, marked_at)
 
 
+def _mark_in_set(poll: Poll, person: Person, attempt: bytes) -> Marked:
+    """Apply rule 4. Nothing is marked if the count of any of the member's ballots is confirmed."""
+    ballots = ballots_of(poll, [person])[person.login]
+    for part, _ in ballots:
+        if not part.is_marking:
+            raise LocalError(about_part(part.title, message_of(part.refusal())))
+        _require_unconfirmed(part)
+    answers = [mark(part, in_part, attempt=attempt) for part, in_part in ballots]
+    if not answers:
+        return Marked(ActionOutcome.NOT_ENTITLED, person)
+    leading = min(answers, key=lambda answer: _OUTCOMES_ABOUT_MEMBER.index(answer.outcome))
+    titles = [part.title for part, _ in ballots]
+    outcomes = [answer.outcome for answer in answers]
+    return Marked(leading.outcome, person, leading.at, list(zip(titles, outcomes, strict=True)))
+
+
+def _require_unconfirmed(poll: Poll) -> None:
+    sql = "SELECT 1 FROM paper_counts WHERE subject = ? AND marks IS NOT NULL"
+    if poll.is_awaited and poll.store.query(sql, (poll.subject,)):
+        raise already_confirmed()
+
+
 def _time_of_mark(poll: Poll, person: Person) -> datetime | None:
     for paper_mark in poll.client.list_paper_marks(poll.name):
         if paper_mark.number == person.number:
@@ -280,6 +322,8 @@ def exposed_weights(poll: Poll, marks: Iterable[PaperMark]) -> list[int]:
 
 def secrecy_warning(poll: Poll, people: Collection[Person]) -> Message | None:
     """Return a warning if these members' papers, marked or about to be, would not be secret."""
+    if poll.parts:
+        return _secrecy_warning_in_set(poll, people)
     new_marks = {
         person.number: PaperMark(number=person.number, weight=person.weight)
         for person in people
@@ -291,6 +335,23 @@ def secrecy_warning(poll: Poll, people: Collection[Person]) -> Message | None:
     all_marks = new_marks | {mark.number: mark for mark in poll.marks}
     exposed = [weight for weight in exposed_weights(poll, all_marks.values()) if weight in weights]
     return papers_warning(exposed, unit_of(poll)) if exposed else None
+
+
+def _secrecy_warning_in_set(poll: Poll, people: Collection[Person]) -> Message | None:
+    """Return the first part's warning that there is. Few of a district may vote on paper."""
+    for part, in_part in by_part(poll, people):
+        if warning := secrecy_warning(part, in_part):
+            return about_part(part.title, warning)
+    return None
+
+
+def by_part(poll: Poll, people: Iterable[Person]) -> list[tuple[Poll, list[Person]]]:
+    """Return each of `Poll.counted_polls`, with those of these members who have a ballot in it."""
+    members: dict[str, list[Person]] = {part.name: [] for part in poll.counted_polls}
+    for ballots in ballots_of(poll, people).values():
+        for part, person in ballots:
+            members[part.name].append(person)
+    return [(part, members[part.name]) for part in poll.counted_polls]
 
 
 def unit_of(poll: Poll) -> str | None:
@@ -344,12 +405,29 @@ def _derive_key(poll: Poll, secret: bytes, number: int) -> Ed25519PrivateKey:
 def _entries(poll: Poll, numbers: Iterable[int]) -> list[Voter]:
     entries: list[Voter] = []
     for page in in_pages(sorted(set(numbers) - {0})):
-        entries += poll.client.list_entries(poll.election.electorate, numbers=page)
+        for counted in poll.counted_polls:
+            entries += poll.client.list_entries(counted.election.electorate, numbers=page)
     return entries
 
 
+def _named_entries(poll: Poll, logins: Iterable[str] | None) -> Collection[Voter]:
+    """Return the entries of these members, or of all. In a set, that of their last ballot."""
+    pages: Sequence[list[str] | None] = [None] if logins is None else list(in_pages(logins))
+    entries = dict[str, Voter]()
+    for counted in poll.counted_polls:
+        election = counted.election
+        for names in pages:
+            for entry in poll.client.list_entries(election.electorate, names=names):
+                if election.part_of and is_blocked_in_set(entry):
+                    continue
+                if earlier := entries.get(entry.name):  # a ballot by heads has the weight 1
+                    entry.weight = max(entry.weight, earlier.weight)
+                entries[entry.name] = entry
+    return entries.values()
+
+
 def _by_login(poll: Poll, login: str) -> list[Person]:
-    return _people(poll, poll.client.list_entries(poll.election.electorate, names=[login]))
+    return _people(poll, _named_entries(poll, [login]))
 
 
 def _proxy_holders(poll: Poll) -> dict[int, int]:

@@ -3,7 +3,8 @@
 A false mark takes a member's vote, so they must hear of it. A mail is claimed in the store before
 it is sent. If it fails, or its sender dies, it is tried again after RETRY_S.
 
-In a meeting, only a member's first mark gets a mail. Their phone shows the later ones.
+In a meeting, only a member's first mark gets a mail. Their phone shows the later ones. In a set,
+only their last mark gets one, which names all their ballots.
 """
 
 import time
@@ -43,6 +44,8 @@ def send_due(poll: Poll, mailer: Mailer, *, to_officer: bool = False) -> int:
 
     Without a mail account, none is ever sent. Raises LocalError if the store fails.
     """
+    if poll.parts:
+        return sum(send_due(part, mailer, to_officer=to_officer) for part in poll.parts)
     marks = {mark.number: mark for mark in poll.marks}
     wanted = set(marks)
     if to_officer:
@@ -88,6 +91,9 @@ class _MemberMails:
             members -= marking.marked_earlier(poll, self._meeting.votes)
         self._people = {person.member: person for person in marking.by_members(poll, members)}
         self._exposed_weights = marking.exposed_weights(poll, poll.marks) if members else []
+        self._marked_parts: dict[str, list[Poll]] = {}
+        if members and poll.election.part_of:
+            self._marked_parts = _marked_parts(poll, self._people.values())
 
     def compose(self, organisation: Organisation, mark: PaperMark) -> Mail | None:
         """Return a mark's mail in its member's language, or None if they get none."""
@@ -100,11 +106,30 @@ class _MemberMails:
             title = self._meeting.terms.title
             facts = _meeting_facts(gettext, person)
         else:
-            title = self._poll.title
+            parts = self._marked_parts.get(person.login) or [self._poll]
+            if parts[-1].name != self._poll.name:
+                return None
+            title = ", ".join(part.title for part in parts)
             is_exposed = mark.weight in self._exposed_weights
+            is_exposed |= any(marking.exposed_weights(part, part.marks) for part in parts[:-1])
             facts = _election_facts(gettext, self._poll, is_exposed=is_exposed)
         sender = replace(organisation, language=language)
         return _to_member(sender, one_line(title), person, mark.at_us, facts)
+
+
+def _marked_parts(part: Poll, people: Iterable[marking.Person]) -> dict[str, list[Poll]]:
+    """Return the parts of a set in which each of these members is marked, by login id."""
+    whole = Poll.whole(part.client, part.codes, part.name)
+    numbers = {mark.number for other in whole.parts for mark in other.marks}
+    return {
+        login: [other for other, person in ballots if person.number in numbers]
+        for login, ballots in marking.ballots_of(whole, people).items()
+    }
+
+
+def _is_later_part(poll: Poll) -> bool:
+    election_set = poll.client.find_set(poll.name) if poll.election.part_of else None
+    return election_set is not None and election_set.standing[0].name != poll.name
 
 
 def _officers_mails(poll: Poll) -> list[int]:
@@ -118,7 +143,7 @@ def _officers_mails(poll: Poll) -> list[int]:
     allowed_s = (poll.deadline - poll.ends).total_seconds()
     if left_s < min(LAST_CALL_S, allowed_s / 2):
         return [_LAST_CALL]
-    return [] if poll.election.meeting else [_AWAITED]
+    return [] if poll.election.meeting or _is_later_part(poll) else [_AWAITED]
 
 
 def _due_times(poll: Poll) -> dict[int, float | None]:

@@ -92,8 +92,12 @@ def read_mark_overview(
         has_more=len(matches) > marking.MAX_FOUND,
         marked_at_us=marked_at_us,
         secrecy_warning=marking.secrecy_warning(poll, takers),
-        may_lack_marks=is_first_visit and poll.is_marking and counting.may_lack_marks(poll),
+        may_lack_marks=is_first_visit and poll.is_marking and _may_lack_marks(poll),
     )
+
+
+def _may_lack_marks(poll: Poll) -> bool:
+    return any(counting.may_lack_marks(counted) for counted in poll.counted_polls)
 
 
 @dataclass(frozen=True, slots=True)

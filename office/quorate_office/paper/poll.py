@@ -1,5 +1,6 @@
 """An election, or a meeting's vote, that takes paper ballots."""
 
+from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from functools import cached_property
@@ -8,6 +9,7 @@ from typing import Self
 from quorate_client import (
     ActionOutcome,
     Client,
+    ElectionSet,
     ElectionState,
     EntitledSet,
     LocalError,
@@ -17,16 +19,20 @@ from quorate_client import (
 from quorate_client.errors import local_error
 from quorate_common.messages import Message
 from quorate_counting.definition import Definition
+from quorate_counting.display import quoted
 from quorate_counting.publishing.sentences import display_names
 from quorate_counting.questions import Question
 from quorate_counting.shares import WeightUnit
+from quorate_office.election_sets import find_set, require_announced
 from quorate_office.i18n import translations
+from quorate_office.mail.participation import marked_for_paper
 from quorate_office.organisation.settings import Organisation
 from quorate_office.paper_tellers import cluster_id, register_paper, subject_of
 from quorate_office.print_templates import grade_names
 from quorate_office.refusal import Refused
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.electorates.secret import require_secret
+from quorate_office.roll.roll_copy import in_pages
 from quorate_office.store.database import Store
 from quorate_proto.v1.election_pb2 import ELECTION_STATE_ANNOUNCED, Election
 from quorate_proto.v1.office_pb2 import PaperMark
@@ -43,6 +49,8 @@ class Poll:
         election: with the numbers that officers see. A meeting's unopened vote is ANNOUNCED.
         definition: its questions and rules.
         sealed: its sealed definition, if its ballots are sealed.
+        parts: those that stand, if it is a whole set. `definition` is then the first one's. Members
+            are marked in a set, and papers are counted in its parts.
     """
 
     client: Client = field(repr=False)
@@ -50,6 +58,7 @@ class Poll:
     election: Election
     definition: Definition
     sealed: SealedDefinition | None = None
+    parts: Sequence["Poll"] = ()
 
     @classmethod
     def of(cls, client: Client, codes: CodeList, name: str) -> Self:
@@ -57,6 +66,8 @@ class Poll:
         try:
             details = client.get_election_details(name, as_officer=True)
         except NotFound:
+            if election_set := client.find_set(name):
+                raise _counted_by_part(election_set) from None
             unopened = _find_unopened_vote(client, name)
             if unopened is None:
                 raise
@@ -74,9 +85,31 @@ class Poll:
                 election.title = vote.draft.title
         return cls(client, codes, election, definition, sealed.definition if sealed else None)
 
+    @classmethod
+    def whole(cls, client: Client, codes: CodeList, name: str) -> Self:
+        """Like `of`, but the name of a set or of any of its parts gives the whole set."""
+        election_set = find_set(client, name)
+        if election_set is None:
+            return cls.of(client, codes, name)
+        require_announced(election_set)
+        elections = election_set.standing or election_set.parts
+        parts = [cls.of(client, codes, election.name) for election in elections]
+        whole = election_set.as_election()
+        whole.paper.marks = len(marked_for_paper(client, whole))
+        whole.paper.ballots = whole.paper.marks  # each part says whether papers are missing
+        weighted = [part for part in parts if part.uses_weights]
+        typical = (weighted or parts)[0]
+        return cls(client, codes, whole, typical.definition, typical.sealed, parts)
+
     def again(self) -> Self:
         """Read the poll from the cluster again."""
-        return self.of(self.client, self.codes, self.name)
+        read = self.whole if self.parts else self.of
+        return read(self.client, self.codes, self.name)
+
+    @property
+    def counted_polls(self) -> Sequence["Poll"]:
+        """The polls that have an electorate and a count: the parts of a set, or else itself."""
+        return self.parts or [self]
 
     @property
     def name(self) -> str:
@@ -163,10 +196,21 @@ class Poll:
 
     @cached_property
     def marks(self) -> list[PaperMark]:
-        """The marks, by ballot number. The first use asks the cluster."""
+        """The marks, by ballot number. The first use asks the cluster.
+
+        A set has one for each member: that of their last ballot, which is marked last.
+        """
         if self.election.state == ElectionState.ANNOUNCED:
             return []
-        return list(self.client.list_paper_marks(self.name))
+        if not self.parts:
+            return list(self.client.list_paper_marks(self.name))
+        by_login = dict[str, PaperMark]()
+        for part in self.parts:
+            by_number = {mark.number: mark for mark in part.marks}
+            for numbers in in_pages(by_number):
+                for entry in self.client.list_entries(part.election.electorate, numbers=numbers):
+                    by_login[entry.name] = by_number[entry.number]
+        return list(by_login.values())
 
     def withdrawn(self, question: str) -> tuple[int, ...]:
         """Return the candidates who have withdrawn from the question with this id."""
@@ -202,6 +246,12 @@ class Poll:
                     "voting is over, and no more paper ballots are taken", code="paper-over"
                 )
                 return Refused("ELECTION_CLOSED", text)
+
+
+def _counted_by_part(election_set: ElectionSet) -> Refused:
+    names = ", ".join(quoted(part.name) for part in election_set.standing)
+    text = f"each ballot's papers are counted by themselves; name one of these: {names}"
+    return Refused("PART_OF_SET", Message(text, code="paper-of-set", names=names))
 
 
 def unexpected(outcome: ActionOutcome | str, because: str = "") -> LocalError:

@@ -55,6 +55,14 @@ class _PrintedQuestion(NamedTuple):
     withdrawn: Sequence[int]
 
 
+class _Paper(NamedTuple):
+    """One ballot paper. `weight` may be `NO_WEIGHT`."""
+
+    poll: Poll
+    questions: Sequence[_PrintedQuestion]
+    weight: int
+
+
 def list_marks(poll: Poll) -> list[Mark]:
     """Return the marks by name. Those of erased members come last."""
     people = marking.by_members(poll, [mark.member for mark in poll.marks])
@@ -77,6 +85,10 @@ def rare_weights(poll: Poll, people: Iterable[Person]) -> list[int]:
     """Return the weights that show the tellers whose paper it is. A roll call shows that anyway."""
     if poll.definition.roll_call:
         return []
+    if poll.parts:
+        by_part = marking.by_part(poll, people)
+        weighted = [(part, members) for part, members in by_part if part.uses_weights]
+        return sorted({rare for part, members in weighted for rare in rare_weights(part, members)})
     papers = (anonymity.Ballot(person.number or person.member, person.weight) for person in people)
     sets = anonymity.anonymity_sets(papers, poll.entitled)
     return anonymity.rare_weights({weight: group.people for weight, group in sets.items()})
@@ -84,9 +96,20 @@ def rare_weights(poll: Poll, people: Iterable[Person]) -> list[int]:
 
 def ballots(poll: Poll, organisation: Organisation, weights: Sequence[int]) -> bytes:
     """Return a ballot paper for each of these weights, which may be `NO_WEIGHT`."""
+    return ballots_of_parts(poll, organisation, [(poll, weight) for weight in weights])
+
+
+def ballots_of_parts(
+    poll: Poll, organisation: Organisation, wanted: Sequence[tuple[Poll, int]]
+) -> bytes:
+    """Like `ballots`, where each weight comes with one of `Poll.counted_polls`."""
     gettext = translations(organisation.language, organisation.shares_word).gettext
-    questions = [_as_printed(poll, question, gettext) for question in poll.definition.questions]
-    return _render("ballots", poll, organisation, questions=questions, weights=weights[:MAX_PAGES])
+    questions = {
+        part.name: [_as_printed(part, question, gettext) for question in part.definition.questions]
+        for part in poll.counted_polls
+    }
+    papers = [_Paper(part, questions[part.name], weight) for part, weight in wanted[:MAX_PAGES]]
+    return _render("ballots", poll, organisation, papers=papers)
 
 
 def _as_printed(poll: Poll, question: Question, gettext: Translate) -> _PrintedQuestion:
@@ -114,7 +137,14 @@ def slips(
         (person, Markup(qr_svg(marking.slip_code(poll, person.member))))  # noqa: S704 - segno's own
         for person in people[:MAX_PAGES]
     ]
-    return _render("slips", poll, organisation, slips=with_qr_codes, weighted=weighted)
+    ballots_by_login = marking.ballots_of(poll, people[:MAX_PAGES]) if poll.parts else {}
+    titles = {
+        login: [part.title for part, _ in own_ballots]
+        for login, own_ballots in ballots_by_login.items()
+    }
+    return _render(
+        "slips", poll, organisation, slips=with_qr_codes, weighted=weighted, titles=titles
+    )
 
 
 def marks(poll: Poll, organisation: Organisation) -> bytes:

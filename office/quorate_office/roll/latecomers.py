@@ -9,7 +9,7 @@ from contextlib import suppress
 from typing import NamedTuple
 
 from quorate_client import Client, ElectionState, NotDone, NotFound
-from quorate_proto.signing.electorate import OWN_KEYS
+from quorate_office.election_sets import is_blocked_in_set
 from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.roll_pb2 import Voter
 
@@ -72,9 +72,7 @@ def _has_ballot(
 ) -> bool:
     if election.electorate:
         entries = client.list_entries(election.electorate, names=[login])
-        if election.part_of:  # there, an entry without a code is blocked
-            return any(entry.code_check or entry.group == OWN_KEYS for entry in entries)
-        return any(entries)
+        return any(not (election.part_of and is_blocked_in_set(entry)) for entry in entries)
     if not counts_cast or election.sealed:  # a sealed election has frozen the groups
         return False
     numbers = [voter.number] if voter.number else []

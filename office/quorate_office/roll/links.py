@@ -27,7 +27,7 @@ def personal_link(site: str, letter: Letter, *, election: str = "", fingerprint:
     query = _encode(link="1" if letter.code else "", next="" if is_sealed else election)
     fields = _credentials(letter)
     if is_sealed:
-        fields |= {"number": str(letter.number), "e": fingerprint.replace("-", "")}
+        fields |= {"number": str(letter.number or ""), "e": fingerprint.replace("-", "")}
     return _join(page, query, fragment=_encode(**fields))
 
 

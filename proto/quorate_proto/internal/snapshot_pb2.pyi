@@ -1910,6 +1910,7 @@ class RemovalState(_message.Message):
     REASON_FIELD_NUMBER: _builtins.int
     BALLOT_FIELD_NUMBER: _builtins.int
     ANNOUNCED_US_FIELD_NUMBER: _builtins.int
+    PART_OF_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     title: _builtins.str
     at_us: _builtins.int
@@ -1927,6 +1928,8 @@ class RemovalState(_message.Message):
     """a hash of its groups and questions"""
     announced_us: _builtins.int
     """0: a voter created it"""
+    part_of: _builtins.str
+    """the name of its set"""
     @_builtins.property
     def groups(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]: ...
     def __init__(
@@ -1944,10 +1947,11 @@ class RemovalState(_message.Message):
         reason: _builtins.str = ...,
         ballot: _builtins.bytes = ...,
         announced_us: _builtins.int = ...,
+        part_of: _builtins.str = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["announced_us", b"announced_us", "at_us", b"at_us", "ballot", b"ballot", "code_tags", b"code_tags", "electorate_id", b"electorate_id", "groups", b"groups", "identity", b"identity", "is_meeting", b"is_meeting", "name", b"name", "read_token", b"read_token", "reason", b"reason", "title", b"title"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["announced_us", b"announced_us", "at_us", b"at_us", "ballot", b"ballot", "code_tags", b"code_tags", "electorate_id", b"electorate_id", "groups", b"groups", "identity", b"identity", "is_meeting", b"is_meeting", "name", b"name", "part_of", b"part_of", "read_token", b"read_token", "reason", b"reason", "title", b"title"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -1762,6 +1762,7 @@ class Removal(_message.Message):
     IS_MEETING_FIELD_NUMBER: _builtins.int
     ANNULLED_BECAUSE_FIELD_NUMBER: _builtins.int
     IDENTITY_FIELD_NUMBER: _builtins.int
+    PART_OF_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     title: _builtins.str
     is_meeting: _builtins.bool
@@ -1769,6 +1770,8 @@ class Removal(_message.Message):
     """the officer's reason; a meeting has none"""
     identity: _builtins.bytes
     """an election's `definition_hash`, or a meeting's id"""
+    part_of: _builtins.str
+    """the name of its set"""
     @_builtins.property
     def groups(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]: ...
     @_builtins.property
@@ -1783,10 +1786,11 @@ class Removal(_message.Message):
         is_meeting: _builtins.bool = ...,
         annulled_because: _builtins.str = ...,
         identity: _builtins.bytes = ...,
+        part_of: _builtins.str = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["remove_time", b"remove_time"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["annulled_because", b"annulled_because", "groups", b"groups", "identity", b"identity", "is_meeting", b"is_meeting", "name", b"name", "remove_time", b"remove_time", "title", b"title"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["annulled_because", b"annulled_because", "groups", b"groups", "identity", b"identity", "is_meeting", b"is_meeting", "name", b"name", "part_of", b"part_of", "remove_time", b"remove_time", "title", b"title"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -35,6 +35,7 @@ class Removal(NamedTuple):
     reason: str = ""
     ballot: bytes = b""
     announced_us: int = 0
+    part_of: str = ""
 
     @property
     def code_count(self) -> int:

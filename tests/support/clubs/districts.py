@@ -15,7 +15,7 @@ from support.clubs.electorates import HELD, PLAIN, import_members
 from support.sealed.on_nodes import set_peers
 
 MEMBERS = {"North": ("Ada", "Bo", "Cal", "Di"), "South": ("Eli", "Flo", "Gus", "Hal")}
-PASSPHRASE = "acorn bacon cable daisy eagle fable"
+PASSPHRASE = "acorn bacon cable daisy eagle fable"  # noqa: S105 - opens a key of tests
 _FILE = """\
 name = "{name}"
 title = "{name}"

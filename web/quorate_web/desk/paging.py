@@ -5,6 +5,7 @@ from collections.abc import Callable, Sequence
 from typing import Generic, NamedTuple, TypeVar
 
 from quorate_client import ElectionState
+from quorate_office.election_sets import join_parts
 from quorate_proto.v1.election_pb2 import Election
 from quorate_web.desk.request import DeskContext
 
@@ -46,6 +47,9 @@ def fetch_page(
 
 
 async def current_elections(ctx: DeskContext) -> list[Election]:
-    """Return the elections that are open or will open."""
+    """Return the elections that are open or will open. A set stands for its parts."""
     elections = ctx.client.list_elections(page_size=PAGE_SIZE, past_decisions=False)
-    return [election async for election in elections if election.state in CURRENT]
+    current = [election async for election in elections if election.state in CURRENT]
+    if any(election.part_of for election in current):
+        return await ctx.desk.run(lambda client: join_parts(client, current))
+    return current

@@ -27,6 +27,7 @@ from quorate_client.errors import local_error
 from quorate_client.sealed.definition import added_voters
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES
 from quorate_counting.display import quoted
+from quorate_office.election_sets import is_blocked_in_set
 from quorate_office.roll.cards import end_proxies_in
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.directory import Directory, Member
@@ -212,9 +213,8 @@ class Electorate:
         return entry.group == GUEST or (self.kind == ELECTION_CODES and entry.group != OWN_KEYS)
 
     def is_blocked(self, entry: Voter) -> bool:
-        """Return whether `block` has taken an entry's code. An erased entry has none either."""
-        has_no_code = entry.group != OWN_KEYS and not entry.code_check
-        return bool(self.rules.part_id) and bool(entry.salt) and has_no_code
+        """Return whether `block` has taken an entry's code."""
+        return bool(self.rules.part_id) and is_blocked_in_set(entry)
 
     def code_version(self, entry: Voter) -> int:
         """Return how many election codes an entry's member has had, up to that of this entry."""

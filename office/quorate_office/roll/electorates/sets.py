@@ -27,6 +27,7 @@ from quorate_office.roll.electorates.writing import (
     no_more_latecomers,
     refusal,
 )
+from quorate_office.roll.roll_copy import PAGE_SIZE
 from quorate_proto.signing.electorate import OWN_KEYS
 from quorate_proto.signing.roll import SALT_BYTES
 from quorate_proto.v1.roll_pb2 import Voter
@@ -133,6 +134,8 @@ class SetElectorate(Electorate):
         entries_by_part = defaultdict[bytes, list[Voter]](list)
         for ballots in self.ballots(only).values():
             part, entry = _newest(ballots)
+            # A secret ballot that uses no weights has the weight 1 for everybody.
+            entry.weight = max(ballot.entry.weight for ballot in ballots)
             entries_by_part[part.id].append(entry)
         letters = list[Letter]()
         for part in self.parts:
@@ -158,14 +161,27 @@ class SetElectorate(Electorate):
     def voted(self, vote: str = "") -> frozenset[str] | None:
         """Return the login ids of those who have cast all their ballots, if officers may know."""
         del vote  # only a meeting has votes
-        voted_by_part = {part.id: part.voted() for part in self.parts}
-        if None in voted_by_part.values():
-            return None
-        return frozenset(
-            login
-            for login, ballots in self.ballots().items()
-            if all(login in (voted_by_part[ballot.part.id] or ()) for ballot in ballots)
-        )
+        left = self.ballots_left()
+        return None if left is None else frozenset(login for login in left if not left[login])
+
+    def ballots_left(self) -> dict[str, list[str]] | None:
+        """Return the names of the parts that each member has left, if they have cast any ballot.
+
+        Returns None if officers may not know.
+        """
+        voted_by_part = dict[bytes, frozenset[str]]()
+        for part in self.parts:
+            voted = part.voted()
+            if voted is None:
+                return None
+            voted_by_part[part.id] = voted
+        have_begun = frozenset[str]().union(*voted_by_part.values())
+        # Beyond a page of names, reading everybody takes fewer calls.
+        ballots = self.ballots(have_begun if len(have_begun) <= PAGE_SIZE else None)
+        return {
+            login: [part.name for part, _ in ballots[login] if login not in voted_by_part[part.id]]
+            for login in have_begun & ballots.keys()
+        }
 
     def other_ballots(self, login: str) -> OtherBallots:
         """Return what has become of a member's ballots in the parts of other groups."""

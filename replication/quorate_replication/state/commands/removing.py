@@ -19,6 +19,7 @@ def record_election(state: StateStore, election: Election, reason: str, batch: p
         return
     summary = election.box.summary(election.name, election.end_us)
     terms = summary.terms()
+    election_set = state.sets.of_electorate(election.electorate_id)
     removal = Removal(
         name=election.name,
         title=terms.title,
@@ -31,6 +32,7 @@ def record_election(state: StateStore, election: Election, reason: str, batch: p
         reason=reason,
         ballot=ballot_digest(terms.groups, terms.questions),
         announced_us=state.audit_log.time_of(election.request_id) if summary.definition else 0,
+        part_of="" if election_set is None else election_set.name,
     )
     state.removals.add(removal)
 

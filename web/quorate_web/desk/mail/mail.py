@@ -12,6 +12,7 @@ from starlette.responses import Response
 
 from quorate_client import ElectionState, LocalError
 from quorate_office.code_count import record_practice_shown
+from quorate_office.election_sets import is_part, join_parts
 from quorate_office.elections import practice
 from quorate_office.jobs.mail import Run
 from quorate_office.jobs.mail_status import MailState, MailStatus, read_mail_status
@@ -219,6 +220,9 @@ def _parameter(ctx: DeskContext, name: str) -> str:
 
 async def _read_topic(ctx: DeskContext) -> Topic:
     election = await subject_of(ctx, _parameter(ctx, "election"))
+    has_own_mail = bool(election.annulled_because) or _parameter(ctx, "kind") == Kind.CORRECTION
+    if is_part(election) and not has_own_mail:
+        election = await subject_of(ctx, election.part_of)
     has_form = bool(ctx.form.fields)
     offers_result = election.state == ElectionState.PUBLISHED and not has_form
     default_kind = Kind.RESULTS if offers_result else Kind.INVITATION
@@ -260,6 +264,8 @@ async def _list_elections(ctx: DeskContext) -> list[Election]:
         async for election in ctx.client.list_elections(page_size=PAGE_SIZE, past_decisions=False)
         if election.state != ElectionState.ANNULLED and not election.meeting
     ]
+    if any(election.part_of for election in elections):
+        elections = await ctx.desk.run(lambda client: join_parts(client, elections))
     elections.sort(key=lambda election: (election.state not in CURRENT, -election.end_time.seconds))
     return elections
 

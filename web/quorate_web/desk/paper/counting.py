@@ -9,6 +9,7 @@ from starlette.responses import Response
 
 from quorate_client import LocalError, NotDone, Unknown
 from quorate_common.messages import message_of
+from quorate_office.election_sets import find_whole
 from quorate_office.paper import Poll, counting, typed
 from quorate_office.paper.counting import Confirmation, Entry, Summary, UnconfirmedError
 from quorate_office.paper.overviews import CountOverview, read_count_overview
@@ -17,7 +18,7 @@ from quorate_proto.signing.encoding import to_json
 from quorate_record.offline_votes import Papers
 from quorate_web.desk.fields import FieldError, FormError
 from quorate_web.desk.paging import TablePage, paginate
-from quorate_web.desk.paper.paper_request import PollPage, poll_name, with_poll
+from quorate_web.desk.paper.paper_request import PollPage, poll_name, with_poll, with_whole_poll
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.form import Form, FormFields
@@ -29,6 +30,7 @@ T = TypeVar("T")
 MAX_CLICKED_PAPERS = 10
 _TO_REPEAT = (NotDone, Unknown, StoreConflictError)
 """These errors are no fault of the form, so `desk_page` responds to them."""
+_UNSURE = lazy("Tick the box to confirm. This cannot be undone.")
 _TELLER_FIELDS = ("teller1", "teller2")
 _FIELD_BY_ERROR_CODE = {
     "paper-tellers": "teller1",
@@ -68,10 +70,39 @@ class SummaryPage(PollPage):
     filled: FormFields
 
 
+@dataclass(frozen=True, kw_only=True)
+class BallotsPage(PollPage):
+    """The ballots of a set, each with the state of its papers."""
+
+    template = "desk/paper/ballots_of_set.html"
+
+    has_unmarked: bool
+    errors: Sequence[FieldError]
+
+
 @desk_page
 async def page(ctx: DeskContext) -> Response:
     """Show the forms for a paper and for totals, and what has been typed."""
+    if await ctx.desk.run(lambda client: find_whole(client, poll_name(ctx))):
+        return await _show_ballots(ctx)
     return await _show_count(ctx)
+
+
+async def _show_ballots(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> Response:
+    def read_page(poll: Poll) -> BallotsPage:
+        has_unmarked = bool(counting.unmarked_parts(poll))
+        return BallotsPage(poll=poll, has_unmarked=has_unmarked, errors=errors)
+
+    return ctx.render_page(await with_whole_poll(ctx, read_page), 422 if errors else 200)
+
+
+@desk_page
+async def finish_unmarked(ctx: DeskContext) -> Response:
+    """Stop waiting for papers in those ballots of a set in which nobody is marked."""
+    if not confirmed(ctx):
+        return await _show_ballots(ctx, [FieldError("finish", _UNSURE)])
+    await with_whole_poll(ctx, counting.finish_unmarked)
+    return redirect("/paper/count", name=poll_name(ctx))
 
 
 async def _show_count(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> Response:
@@ -254,8 +285,7 @@ async def finish(ctx: DeskContext) -> Response:
     try:
         poll = await with_poll(ctx, finish_poll)
     except UnconfirmedError:
-        unsure = lazy("Tick the box to confirm. This cannot be undone.")
-        return await _show_summary(ctx, [FieldError("finish", unsure)])
+        return await _show_summary(ctx, [FieldError("finish", _UNSURE)])
     except _TO_REPEAT:
         raise
     except LocalError as error:
@@ -266,4 +296,6 @@ async def finish(ctx: DeskContext) -> Response:
         return await _show_summary(ctx, [FieldError(field, describe_error(error))])
     if poll.election.meeting:
         return redirect("/meeting", name=poll.election.meeting)
+    if poll.election.part_of:
+        return redirect("/paper/count", name=poll.election.part_of)
     return redirect("/election", name=poll.name)

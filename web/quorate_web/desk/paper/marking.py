@@ -17,7 +17,12 @@ from quorate_office.paper.overviews import MarkOverview, read_mark_overview
 from quorate_record.meetings import MAX_PROXIES_HELD
 from quorate_web.desk.meetings.meeting_request import back_to
 from quorate_web.desk.meetings.scanner import allow_camera
-from quorate_web.desk.paper.paper_request import MAX_SEARCH_CHARS, PollPage, poll_name, with_poll
+from quorate_web.desk.paper.paper_request import (
+    MAX_SEARCH_CHARS,
+    PollPage,
+    poll_name,
+    with_whole_poll,
+)
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page, offline_page
 from quorate_web.desk.state import keep_recent
@@ -81,7 +86,7 @@ async def page(ctx: DeskContext) -> Response:
     answer_key = ctx.query("answer")
     just_marked = _newly_marked(ctx.officer_state.of(_UnshownAnswers).get(answer_key, []))
     is_first_visit = not (search or answer_key)
-    overview = await with_poll(
+    overview = await with_whole_poll(
         ctx,
         lambda poll: read_mark_overview(poll, search, just_marked, is_first_visit=is_first_visit),
     )
@@ -147,7 +152,7 @@ class _MarkRequest:
         try:
             if ctx.is_unreachable:
                 return self._show_unknown()
-            poll = await with_poll(ctx, self._mark_people)
+            poll = await with_whole_poll(ctx, self._mark_people)
             if self._is_from_chair and _newly_marked(self._answers) == self._people:
                 return self._back_to_chair(poll)
         except (NotDone, Unknown):

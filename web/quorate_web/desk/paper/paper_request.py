@@ -34,3 +34,9 @@ async def with_poll(ctx: DeskContext, work: Callable[[Poll], T]) -> T:
     """Run `work` with the request's poll in a thread. Its client is closed afterwards."""
     name = poll_name(ctx)
     return await ctx.desk.run(lambda client: work(Poll.of(client, ctx.desk.codes(), name)))
+
+
+async def with_whole_poll(ctx: DeskContext, work: Callable[[Poll], T]) -> T:
+    """Like `with_poll`, but a part of a set stands for the whole."""
+    name = poll_name(ctx)
+    return await ctx.desk.run(lambda client: work(Poll.whole(client, ctx.desk.codes(), name)))

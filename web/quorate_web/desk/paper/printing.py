@@ -11,7 +11,12 @@ from quorate_office.paper.marking import Person
 from quorate_office.paper.overviews import PrintOverview, read_print_overview, without_mail
 from quorate_web.desk.documents import document_response
 from quorate_web.desk.mail.mail_state import mailer_for
-from quorate_web.desk.paper.paper_request import MAX_SEARCH_CHARS, PollPage, with_poll
+from quorate_web.desk.paper.paper_request import (
+    MAX_SEARCH_CHARS,
+    PollPage,
+    poll_name,
+    with_whole_poll,
+)
 from quorate_web.desk.refusals import DeskError
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.i18n import lazy
@@ -30,7 +35,9 @@ class PrintPage(PollPage):
 @desk_page
 async def page(ctx: DeskContext) -> Response:
     """Offer what can be printed."""
-    overview = await with_poll(ctx, lambda poll: read_print_overview(poll, mailer_for(ctx.desk)))
+    overview = await with_whole_poll(
+        ctx, lambda poll: read_print_overview(poll, mailer_for(ctx.desk))
+    )
     language = ctx.desk.organisation.language
     return ctx.render_page(
         PrintPage(poll=overview.poll, overview=overview, default_language=language)
@@ -49,9 +56,13 @@ def _choose_people(ctx: DeskContext, poll: Poll, everybody: list[Person]) -> lis
             people = without_mail(poll, mailer_for(ctx.desk), everybody)
     if not people:
         raise DeskError(lazy("There is nobody to print for. Choose other members."))
-    if len(people) > printing.MAX_PAGES:
-        raise DeskError(lazy("At most %(most)s can be printed at once.", most=printing.MAX_PAGES))
+    _require_printable(len(people))
     return people
+
+
+def _require_printable(pages: int) -> None:
+    if pages > printing.MAX_PAGES:
+        raise DeskError(lazy("At most %(most)s can be printed at once.", most=printing.MAX_PAGES))
 
 
 def _find_logins(poll: Poll, searches: str) -> set[str]:
@@ -76,19 +87,28 @@ def _organisation(ctx: DeskContext) -> Organisation:
     return replace(organisation, language=language) if language in LANGUAGES else organisation
 
 
-def _paper_weights(ctx: DeskContext, poll: Poll) -> list[int]:
-    """Return the weight to print on each ballot paper that the query asks for."""
+def _papers(ctx: DeskContext, poll: Poll) -> list[tuple[Poll, int]]:
+    """Return the ballot, and the weight to print, of each paper that the query asks for."""
     everybody = marking.everybody(poll)
-    weights = sorted({person.weight for person in everybody})
-    shows_weight = len(weights) > 1 and not poll.definition.roll_call
+    weights_by_ballot = dict[str, list[int]]()  # only where they differ, and so are printed
+    for part, members in marking.by_part(poll, everybody):
+        weights = sorted({person.weight for person in members})
+        if len(weights) > 1 and not part.definition.roll_call:
+            weights_by_ballot[part.name] = weights
+
+    papers = list[tuple[Poll, int]]()
     if ctx.query("who"):
         people = _choose_people(ctx, poll, everybody)
-        return [person.weight if shows_weight else printing.NO_WEIGHT for person in people]
-    if not shows_weight:
-        return [printing.NO_WEIGHT]
-    if ctx.query("weight"):
-        return [weight for weight in weights if str(weight) == ctx.query("weight")]
-    return weights
+        for own_ballots in marking.ballots_of(poll, people).values():
+            for part, person in own_ballots:
+                shows_weight = part.name in weights_by_ballot
+                papers.append((part, person.weight if shows_weight else printing.NO_WEIGHT))
+        return papers
+    for part in poll.counted_polls:
+        for weight in weights_by_ballot.get(part.name, [printing.NO_WEIGHT]):
+            if weight == printing.NO_WEIGHT or ctx.query("weight") in {"", str(weight)}:
+                papers.append((part, weight))
+    return papers
 
 
 @desk_page
@@ -96,10 +116,12 @@ async def ballots(ctx: DeskContext) -> Response:
     """Print a ballot paper of each weight, or with `who` one for each of these members."""
 
     def render(poll: Poll) -> bytes:
-        weights = _paper_weights(ctx, poll)
-        return printing.ballots(poll, _organisation(ctx), weights)
+        papers = _papers(ctx, poll)
+        if poll.parts:  # a member has several
+            _require_printable(len(papers))
+        return printing.ballots_of_parts(poll, _organisation(ctx), papers)
 
-    return document_response(await with_poll(ctx, render))
+    return document_response(await with_whole_poll(ctx, render))
 
 
 @desk_page
@@ -114,11 +136,15 @@ async def slips(ctx: DeskContext) -> Response:
         people = _choose_people(ctx, poll, everybody)
         return printing.slips(poll, _organisation(ctx), people, weighted=len(weights) > 1)
 
-    return document_response(await with_poll(ctx, render))
+    return document_response(await with_whole_poll(ctx, render))
 
 
 @desk_page
 async def marks(ctx: DeskContext) -> Response:
     """Print the list of marks."""
-    document = await with_poll(ctx, lambda poll: printing.marks(poll, _organisation(ctx)))
-    return document_response(document)
+
+    def render(whole: Poll) -> bytes:
+        named = [part for part in whole.parts if part.name == poll_name(ctx)]
+        return printing.marks(named[0] if named else whole, _organisation(ctx))
+
+    return document_response(await with_whole_poll(ctx, render))

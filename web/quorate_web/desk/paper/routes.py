@@ -19,4 +19,5 @@ ROUTES = [
     Route("/paper/remove", counting.remove, methods=_POST),
     Route("/paper/summary", counting.summary_page),
     Route("/paper/finish", counting.finish, methods=_POST),
+    Route("/paper/finish-unmarked", counting.finish_unmarked, methods=_POST),
 ]
