@@ -13,7 +13,7 @@ import re
 from dataclasses import replace
 
 from quorate_counting.answer_words import sure_meaning
-from quorate_counting.questions import Question
+from quorate_counting.questions import AWAITED_CANDIDATES, Question
 from quorate_counting.result import Result
 from quorate_counting.vocabulary import Words
 
@@ -32,9 +32,14 @@ def elects_people(question: Question) -> bool:
     return suggests_people(question)
 
 
+def awaits_candidates(question: Question) -> bool:
+    """Return whether a question has a placeholder for its candidates, and so cannot be voted on."""
+    return AWAITED_CANDIDATES in question.choices
+
+
 def suggests_people(question: Question) -> bool:
     """Return whether a question's text and choices suggest that it elects people."""
-    if question.counting_method.lists:
+    if question.counting_method.lists or awaits_candidates(question):
         return True
     names = [question.choices[choice] for choice in question.candidates]
     things = [name for name in names if _looks_like_thing(name)]

@@ -60,6 +60,8 @@ YES_NO_GRADES = ("No", "Abstain", "Yes")
 """The grades of `yes-no-abstain/1`. Like all grades, they begin with the worst."""
 YES_GRADE = YES_NO_GRADES.index("Yes")
 NONE_OF_THE_ABOVE = "None of the above"
+AWAITED_CANDIDATES = "Candidates to be nominated"
+"""A draft's only choice until nominations fill its question, since a question needs a choice."""
 # The fields that release 0.2 can read.
 _VERSION_1_FIELDS = frozenset(
     {"blank", "choices", "grades", "id", "max", "method", "min", "seats", "text", "ties", "top"}

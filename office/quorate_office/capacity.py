@@ -13,6 +13,8 @@ from quorate_counting.definition import Definition
 from quorate_counting.pitfalls import find_pitfalls
 from quorate_office.letters.mailing import under_way
 from quorate_office.mail.queue import MailQueue
+from quorate_office.nomination_checks import draft_warnings
+from quorate_office.nomination_records import Source, SourceKind
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import codes_in
@@ -109,6 +111,8 @@ def setup_warnings(
     written, _ = setup.election()
     voters = named_members(client, setup, written)
     warnings = capacity_warnings(client, folder, written.definition, is_sealed=True, voters=voters)
+    source = Source(SourceKind.FILE, setup.file.name)
+    warnings += draft_warnings(client, folder, source, written.definition.questions)
     if preview and not preview.key_holder:
         warnings += opening_warnings(preview)
     return warnings

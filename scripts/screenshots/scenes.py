@@ -8,6 +8,12 @@ from urllib.parse import parse_qs, urlsplit
 from playwright.sync_api import Page, ViewportSize
 
 from quorate_client import Client
+from quorate_office.nomination_records import Source, SourceKind
+from quorate_office.nominations.calls import LiveCall
+from quorate_office.nominations.proposals import find_member, propose
+from quorate_office.portal import RUNNING_FILE
+from quorate_office.roll.credentials import codes_in
+from quorate_office.roll.directory import Directory
 from quorate_operations.recovery.recover import restore
 from screenshots.club import (
     BY_MAIL,
@@ -324,6 +330,35 @@ def hosted(club: Club) -> None:
         save(page, "desk-sign-in", ".card:has(#sign-in-settings)")
 
 
+def nominations(club: Club) -> None:
+    """The list of a call: one nominee has accepted, one is asked, and one name is misspelt."""
+    club.import_members()
+    Path(RUNNING_FILE).touch()  # as `quorate start` does for its portal
+    desk = club.desk
+    page = desk.open("/draft/new?template=person&options=all")
+    _fill(page, {"title": "Board", "q0.text": CHAIR["q0.text"]})
+    page.check("[name='q0.nominated']")
+    desk.press("#election .save button")
+    desk.press("a:has-text('Nominations')")
+    desk.press("form[action='/nominations/call'] button")
+
+    def nominate(client: Client) -> None:
+        directory = Directory(client, codes_in(Path()))
+        live = LiveCall.read(directory, Source(SourceKind.FILE, "Board.toml"))
+        named = {
+            "Ada Lang": None,
+            "Carla Diaz": "Bruno Keller",
+            "Ivan Novak": "Bruno Keller",
+            "Nora Quinn": "Elena Rosi",
+        }
+        for member, written in named.items():
+            propose(live, find_member(directory, member), 0, written)
+
+    club.call(nominate)
+    page.reload()
+    save(page, "desk-nominations", _card("office-0"), _card("ballot"))
+
+
 def restored(club: Club) -> None:
     """The desk's first page, after the servers were restored during an election."""
     club.import_members()
@@ -343,6 +378,6 @@ SCENES: Mapping[str, Callable[[Club], None]] = {
     scene.__name__.replace("_", "-"): scene
     for scene in (
         *(first_steps, secret_ballot, ordinary_ballot, paper, write_ins),
-        *(decision, trustees, meeting, hosted, restored),
+        *(decision, nominations, trustees, meeting, hosted, restored),
     )
 }

@@ -39,6 +39,8 @@ NUMBERS = st.integers(0, 99_999)
 WIND_UP = Step("wind_up", seed=0)
 ABSENCE = "call_for_proxies", "send_apologies", "follow_instructions", "end_meeting"
 """Every eighth seed from 1000 begins with these. Tests pin the stories of lower seeds."""
+NOMINATIONS = "elect_nominees"
+"""Every fourth seed from 1001 begins with this."""
 
 
 class ViolationError(AssertionError):
@@ -135,6 +137,8 @@ class Lifecycle(RuleBasedStateMachine):
             for position, name in enumerate(ABSENCE, 1):
                 mishap = "none" if position == 1 else self._search.mishap
                 self._take(Step(name, number + position, mishap))
+        if SeededProvider.seed >= 1000 and SeededProvider.seed % 4 == 1:
+            self._take(Step(NOMINATIONS, number + 1, self._search.mishap))
 
     @rule(name=NAMES, number=NUMBERS)
     def step(self, name, number):

@@ -3,6 +3,7 @@
 import csv
 import io
 import re
+from collections import defaultdict
 from email import message_from_bytes, policy
 from urllib.parse import parse_qsl, urlsplit
 
@@ -20,6 +21,8 @@ _DESK_SUBJECTS = (
     "%(name)s votes on paper: %(title)s",
     "Your proxy: %(title)s",
     "Proxies that you hold: %(title)s",
+    "Call for nominations: %(title)s",
+    "Your nomination: %(title)s",
 )
 """Subjects that gettext translates. The others have keys in the letters' `TEXTS`."""
 _SUBJECT_KEY = re.compile(r"(mail\.\w+|meeting\.\w+|repeat)\.subject")
@@ -77,6 +80,7 @@ class Post:
     """Reads all mail and letters, checks them, and gives each link to its person.
 
     `voters` has a browser for every code that ever reached somebody. A restore leaves them.
+    `nomination_links` has each member's link to a call, by the election's title.
     A *notice* here is the mail that tells a member that they are marked for paper.
     """
 
@@ -84,6 +88,7 @@ class Post:
         self._world = world
         self.server = server
         self.voters = {}
+        self.nomination_links = defaultdict(dict)
         self._guests = {}
         self._closed = {""}  # a person without an address gets no mail either
         self._message_ids = set()
@@ -180,6 +185,9 @@ class Post:
             if self._read_if_notification(address, subject, text_of(mail)):
                 continue
             person = self._reader_of(address, mail)
+            if subject.startswith(("Call for nominations: ", "Your nomination: ")):
+                self._keep_nomination_link(person, subject, mail)
+                continue
             self._follow_link(person, subject, mail)
             delivered.append((person, mail))
         self._allowed_copies = 0
@@ -211,6 +219,14 @@ class Post:
         [person] = readers
         assert language == (person.language or "en"), f"{person} cannot read it"
         return person
+
+    def _keep_nomination_link(self, person, subject, mail):
+        """A member has one link for a call, which nobody else has."""
+        links = self.nomination_links[subject.partition(": ")[2]]
+        link = re.search(r"https://\S+/nominate\?code=\w+", text_of(mail))[0]
+        others = [other for other in links if other is not person and links[other] == link]
+        assert not others, f"{person} is sent the link of {others}"
+        links[person] = link
 
     def _follow_link(self, person, subject, mail):
         """Give a person the link in their mail, if it has one. No invitation may come twice."""

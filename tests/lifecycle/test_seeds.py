@@ -14,12 +14,13 @@ from lifecycle import (
     test_committees,
     test_disclosures,
     test_follow_ups,
+    test_nominations,
     test_remarks,
     test_restores,
     test_sign_in,
     test_wrong_clock,
 )
-from lifecycle.machine import ABSENCE, explore, has_bylaws, kind_of_story
+from lifecycle.machine import ABSENCE, NOMINATIONS, explore, has_bylaws, kind_of_story
 from lifecycle.script import ELECTORATES, OFFLINE_VOTES, OLD_ROLL, Step, found, parse_steps
 from lifecycle.steps import SCRIPTED
 from lifecycle.story import KINDS, OUTAGES, Failure
@@ -71,6 +72,14 @@ def test_a_high_seed_begins_with_absent_members(monkeypatch):
     _play(1000, 1, {1000: " ".join(ABSENCE)})
 
 
+@pytest.mark.long
+@pytest.mark.extended
+@pytest.mark.timeout(900)
+def test_a_high_seed_begins_with_nominations(monkeypatch):
+    monkeypatch.setattr("lifecycle.machine.DRAWS", 2)
+    _play(1001, 1, {1001: NOMINATIONS})
+
+
 def _play(seed, nodes, kinds):
     """Play a seed's story. `kinds` has, by seed, the kinds that it must take."""
     story = explore(seed, shrink=False, nodes=nodes).story
@@ -97,7 +106,7 @@ def test_the_gate_takes_every_kind_of_step_and_mishap():
     scripted = {step.__name__ for step in SCRIPTED}
     assert set(" ".join(GATE.values()).split()) == KINDS - scripted
     written_steps = [*test_sign_in.STEPS, *test_absence.STEPS, *test_disclosures.BEGINNING]
-    written_steps += test_board.STEPS
+    written_steps += test_board.STEPS + test_nominations.STEPS
     stories_with_kinds = test_restores.STORIES | test_bylaws.STORIES | test_committees.STORIES
     for steps, _ in stories_with_kinds.values():
         written_steps += steps

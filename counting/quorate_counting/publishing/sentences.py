@@ -13,6 +13,7 @@ from dataclasses import replace
 from quorate_counting.decision import runoff_candidates
 from quorate_counting.people import elects_people, listed_question
 from quorate_counting.questions import (
+    AWAITED_CANDIDATES,
     MOTION_CHOICES,
     NO,
     NONE_OF_THE_ABOVE,
@@ -66,7 +67,10 @@ def display_names(question: Question, gettext: Translate) -> list[str]:
     built_in: tuple[str, ...] = MOTION_CHOICES if question.counting_method.is_motion else ()
     if question.none_of_the_above == NONE_OF_THE_ABOVE:
         built_in = (NONE_OF_THE_ABOVE,)
-    return [gettext(name) if name in built_in else name for name in question.choices]
+    names = [gettext(name) if name in built_in else name for name in question.choices]
+    if AWAITED_CANDIDATES in question.choices:
+        names[question.choices.index(AWAITED_CANDIDATES)] = gettext("Candidates to be nominated")
+    return names
 
 
 def capitalized(text: str) -> str:

@@ -21,6 +21,7 @@ import grpc
 from quorate_common import sample_members
 from quorate_common.messages import Message
 from quorate_counting.definition import Definition
+from quorate_counting.questions import AWAITED_CANDIDATES
 from quorate_node.auth.audience import INSIDER, Reader
 from quorate_node.errors import FieldViolation, Refusal
 from quorate_proto.signing.confusables import find_confusable_pair, legibility_error, visual_form
@@ -208,8 +209,9 @@ def find_warnings(
     yield from _empty_group_warnings(empty_groups, groups)
 
     for number, question in enumerate(definition.questions, 1):
+        is_placeholder = AWAITED_CANDIDATES in question.choices  # the desk warns of that
         has_alternative = question.counting_method.yes_or_no or question.write_ins
-        if len(question.choices) == 1 and not has_alternative:
+        if len(question.choices) == 1 and not has_alternative and not is_placeholder:
             yield Message(
                 f"question {number} has only one choice; to offer several, give each separately",
                 code="one-choice",

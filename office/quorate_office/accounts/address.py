@@ -8,6 +8,9 @@ from quorate_common.address import address_problem, is_local_url
 INVITATION_PATH = "/invitation"
 PORTAL_PATH = "/portal"
 """Where the voting site serves a portal that has no host name of its own."""
+NOMINATE_PATH = "/nominate"
+ANSWER_PATH = f"{NOMINATE_PATH}/answer"
+"""The one page of the portal that takes uploads."""
 _DEFAULT_PORTS = {"http": 80, "https": 443}
 
 

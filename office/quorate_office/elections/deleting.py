@@ -11,6 +11,7 @@ from quorate_counting.questions import attachments_of
 from quorate_office.election_sets import find_undivided, for_each_part, require_announced
 from quorate_office.election_toml.details import delete_attachments
 from quorate_office.elections.refusals import Refused
+from quorate_office.nomination_records import SourceKind, find_call, forget_call
 from quorate_office.refusal import describe_awaited_paper
 from quorate_office.roll.credentials import codes_in
 from quorate_office.roll.electorates.upkeep import delete_spent_secrets
@@ -94,6 +95,9 @@ def _delete(
     delete_attachments(folder, attachments_of(questions))  # the cluster keeps them
     if details.election.electorate:
         delete_spent_secrets(client, codes_in(folder))
+    call = find_call(folder, name)
+    if call and call.source.kind != SourceKind.MEETING:  # the desk's job deletes a meeting's
+        forget_call(folder, call.source)
     return ActionResult(ActionOutcome.DONE), was_deleted
 
 

@@ -30,6 +30,8 @@ from quorate_counting.questions import attachments_of
 from quorate_office.code_count import begin_count
 from quorate_office.election_toml import Table, read_attachment, write_attachments
 from quorate_office.elections.refusals import EndPassedError, Refused
+from quorate_office.nomination_checks import require_candidates
+from quorate_office.nomination_records import Source, SourceKind, forget_call
 from quorate_office.paper_tellers import register_paper
 from quorate_office.roll import intents, named_voters
 from quorate_office.roll.credentials import CodeList, codes_in
@@ -197,9 +199,10 @@ def announce(  # noqa: PLR0913 - a draft, and what its electorate needs
     A draft with an electorate needs `codes`, whose store gets the secret. The hash does not cover
     named voters, so `seen_voters` has the login ids that the officer has seen. Raises LocalError.
     """
-    if share_settings(codes).is_changing:
-        draft = draft_or_empty(client, name)
-        if draft.name and definition_of(draft).uses_weights:
+    draft = draft_or_empty(client, name)
+    if draft.name:
+        require_candidates(definition_of(draft).questions)
+        if share_settings(codes).is_changing and definition_of(draft).uses_weights:
             settled_unit(codes)  # raises while the unit of the members' shares is being changed
     if codes is not None and _has_electorate(client, name, seen):
         with intents.changing(client, codes):
@@ -293,6 +296,8 @@ def discard(
             drop_unannounced(client, codes)
     if codes is not None:
         named_voters.forget_spent(client, codes)
+    if codes is not None and result.outcome == ActionOutcome.DONE:
+        forget_call(codes.store.folder, Source(SourceKind.DRAFT, name))
     return result
 
 

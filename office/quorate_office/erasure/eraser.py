@@ -33,6 +33,7 @@ from quorate_office.erasure.own_files import OwnFiles, Traces, read_people
 from quorate_office.mail.ledger import only_sender
 from quorate_office.meetings.guests import all_guests
 from quorate_office.meetings.proxy_requests import forget_holder
+from quorate_office.nomination_records import forget_nominee
 from quorate_office.roll.cards import leave_meetings
 from quorate_office.roll.credentials import lock_code_list, open_codes
 from quorate_office.roll.members import remove_member
@@ -232,6 +233,7 @@ class Eraser:
         with _no_sending(own_files.senders), _incomplete_on_error(login):
             for folder in {*self._folders, *(path.parent for path in self._code_lists)}:
                 forget_holder(self._client, folder, nodes.number, traces.names)
+                forget_nominee(folder, traces.names)
             if nodes.registered and nodes.number:
                 remove_member(self._client, login)
                 # They may have voted since the survey. From now on they cannot (rule 2).

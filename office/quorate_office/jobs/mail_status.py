@@ -18,6 +18,7 @@ from quorate_office.mail.audience import digest_ballot_changes
 from quorate_office.mail.deliveries import is_sender_suspect
 from quorate_office.mail.printed import count_due_letters, count_letters
 from quorate_office.mail.queue import MailQueue, by_category
+from quorate_office.nomination_records import MAIL_PREFIX
 from quorate_office.organisation.settings import Organisation
 from quorate_proto.v1.election_pb2 import Election
 
@@ -112,6 +113,7 @@ def read_saved_mail(folder: Path, organisation: Organisation) -> list[MailState]
     mailer = Mailer(folder, organisation)
     with MailQueue.open(folder, create=False) as queue:
         elections = queue.mailed_elections(MAX_SAVED_SHOWN)
+    elections = [name for name in elections if not name.startswith(MAIL_PREFIX)]
     return [MailState(name, mailer.batches(name), mailer.reminders(name)) for name in elections]
 
 

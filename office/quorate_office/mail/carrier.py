@@ -7,6 +7,7 @@ from contextlib import closing, contextmanager
 from datetime import UTC, datetime
 from functools import cache
 from pathlib import Path
+from threading import Event
 from typing import NamedTuple
 
 from quorate_client.errors import LocalError, local_error
@@ -16,17 +17,19 @@ from quorate_common.sample_members import is_practice
 from quorate_office import sharing
 from quorate_office.letters.mailing import LetterElection
 from quorate_office.mail.bounces import Bounce, check_imap, read_bounces, unreadable
-from quorate_office.mail.deliveries import Batch, are_too_many
+from quorate_office.mail.deliveries import Batch, Delivery, are_too_many
 from quorate_office.mail.health import ACCOUNT_FAILURES, MailHealth, WatchedTransport
-from quorate_office.mail.ledger import QUEUE_FOLDER
+from quorate_office.mail.ledger import QUEUE_FOLDER, ClaimingLedger, Ledger
 from quorate_office.mail.login import Login
 from quorate_office.mail.message import Mail, Sender, encode
 from quorate_office.mail.microsoft import login_of, sign_in_of
 from quorate_office.mail.outbox import Outbox
+from quorate_office.mail.pacing import Pacer
 from quorate_office.mail.queue import MailQueue, State, new_token
 from quorate_office.mail.replies import Attempt, Outcome
-from quorate_office.mail.sending import Transport
+from quorate_office.mail.sending import Ending, Progress, SendLoop, Transport
 from quorate_office.mail.smtp import SmtpTransport
+from quorate_office.mail.writer import LateWriter
 from quorate_office.organisation.mail_account import MailAccount, parse_email
 from quorate_office.organisation.microsoft_account import SignIn
 from quorate_office.organisation.settings import Organisation, load_password
@@ -123,6 +126,35 @@ class Carrier:
         if outcome != Outcome.SENT:
             raise LocalError(describe_reason(reply))
         return mail.to
+
+    def send_deliveries(  # noqa: PLR0913, PLR0917 - a batch, and how long to send it
+        self,
+        queue: MailQueue,
+        batch: int,
+        pending: Sequence[Delivery],
+        compose: Callable[[Delivery], Mail | None],
+        stop: Event,
+        until: float,
+    ) -> tuple[Ending | None, Progress]:
+        """Send stored deliveries that belong to no election. Call it within `only_sender`.
+
+        The ending is None at the time `until`, and when `compose` returns None.
+        """
+        account = self.organisation.mail
+        with closing(self._transport(None)) as transport:
+            loop = SendLoop(transport, stop, lambda _: None)
+            ledger = Ledger(queue, is_shared=False)
+            if queue.store.is_shared:
+                ledger = ClaimingLedger(queue, "", loop.wait, account.daily_limit)
+            ending = loop.run(
+                ledger,
+                pending,
+                writer=LateWriter(self._sender(None), compose),
+                pacer=Pacer(account, queue.handovers(time.time(), account.daily_limit or 1)),
+                until=until,
+                already_sent=queue.counts(batch)[State.SENT],
+            )
+        return ending, loop.progress
 
     def send_unrecorded(self, mail: Mail, addresses: Sequence[str]) -> list[Attempt]:
         """Try once to send a mail to each address. It writes nothing, and ignores the limits."""

@@ -34,7 +34,7 @@ from quorate_office.mail.replies import (
     finds_no_recipient,
     quotes_address,
 )
-from quorate_office.mail.writer import Writer
+from quorate_office.mail.writer import MailSource
 
 RETRY_PAUSES_S = (1, 2, 4, 8, 15, 30)
 """Together a minute, which outlasts a provider's limit per minute."""
@@ -128,7 +128,7 @@ class SendLoop:
         ledger: Ledger,
         deliveries: Iterable[Delivery],
         *,
-        writer: Writer,
+        writer: MailSource,
         pacer: Pacer,
         until: float,
         already_sent: int = 0,
@@ -177,7 +177,7 @@ class SendLoop:
         self,
         ledger: Ledger,
         pending: deque[Delivery],
-        writer: Writer,
+        writer: MailSource,
         pacer: Pacer,
         until: float,
     ) -> Ending | None:
@@ -332,7 +332,7 @@ class SendLoop:
         self._report(self.progress)
 
 
-def _write_ahead(writer: Writer, pending: deque[Delivery], pacer: Pacer) -> None:
+def _write_ahead(writer: MailSource, pending: deque[Delivery], pacer: Pacer) -> None:
     """Write the next mail, unless that is done, and those that the limits let follow it soon."""
     if not writer.has_written(pending[0]):
         allowed = pacer.allows_within(CLAIM_S, WRITTEN_AHEAD, time.time())

@@ -8,7 +8,7 @@ Rule 2. A written mail is used once, and within KEPT_S. So its date and language
 
 import time
 from collections.abc import Callable, Iterable, Sequence
-from typing import NamedTuple
+from typing import NamedTuple, Protocol
 
 from quorate_office.letters.recipients import AddressBook
 from quorate_office.mail.compose import Composer
@@ -25,6 +25,42 @@ class Written(NamedTuple):
 
     recipient: str
     content: bytes
+
+
+class MailSource(Protocol):
+    """Where a `SendLoop` gets its mails: a `Writer` or a `LateWriter`."""
+
+    def has_written(self, delivery: Delivery) -> bool:
+        """Return whether a mail is ready to be taken."""
+
+    def write(self, deliveries: Sequence[Delivery]) -> None:
+        """Write some mails ahead."""
+
+    def take(self, delivery: Delivery) -> Written | None:
+        """Return a mail, or None if the batch must be planned again."""
+
+
+class LateWriter:
+    """Writes each mail when it is taken. `compose` returns None if the plan is out of date."""
+
+    def __init__(self, sender: Sender, compose: Callable[[Delivery], Mail | None]) -> None:
+        self._sender = sender
+        self._compose = compose
+
+    def has_written(self, delivery: Delivery) -> bool:  # noqa: ARG002 - a source's interface
+        """Return true: no mail needs writing ahead."""
+        return True
+
+    def write(self, deliveries: Sequence[Delivery]) -> None:
+        """Do nothing."""
+
+    def take(self, delivery: Delivery) -> Written | None:
+        """Write a mail, and return it."""
+        mail = self._compose(delivery)
+        if mail is None:
+            return None
+        mail = mail._replace(to=parse_email(delivery.address))
+        return Written(mail.to, encode(mail, self._sender, delivery.token, mail.language))
 
 
 class _Reader(NamedTuple):

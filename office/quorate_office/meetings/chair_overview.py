@@ -10,6 +10,9 @@ from quorate_office.meetings import exclusions, weighting
 from quorate_office.meetings.meeting_key import lacks_backup, needs_key
 from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.proxy_requests import count_outdated, count_waiting, standing_requests
+from quorate_office.meetings.votes import is_unopened
+from quorate_office.nomination_checks import meeting_questions, vote_warnings
+from quorate_office.nomination_records import find_call
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
 from quorate_record.meetings import Proxy
@@ -24,6 +27,9 @@ class ChairOverview:
         lost_proxies: by vote and member number, a warning for each member who would have no vote
             because the holder of their proxy is excluded.
         totals_warnings: by vote, the warning that its totals would reveal how a rare weight voted.
+        takes_nominations: whether any vote is one for which members could nominate.
+        has_call: whether the meeting has a call for nominations.
+        nomination_warnings: by unopened vote, the warnings about its nominations.
         outdated_instructions: by vote, how many proxy instructions are for an earlier wording.
         waiting_requests: the number of requests for a proxy that need an officer's decision.
         needs_key: whether secret votes are set up, and their key is not on this machine.
@@ -32,6 +38,9 @@ class ChairOverview:
     excluded_names: Mapping[int, str]
     lost_proxies: Mapping[str, Mapping[int, Message]]
     totals_warnings: Mapping[str, Message]
+    takes_nominations: bool
+    has_call: bool
+    nomination_warnings: Mapping[str, Sequence[Message]]
     outdated_instructions: Mapping[str, int]
     waiting_requests: int
     needs_key: bool
@@ -66,10 +75,18 @@ def read_chair_overview(
             lost_proxies = _describe_lost_proxies(members, meeting.votes, with_numbers.proxies)
 
     outdated = {vote.name: count_outdated(with_numbers, requests, vote) for vote in meeting.votes}
+    takes_nominations = bool(meeting_questions(meeting))
     return ChairOverview(
         excluded_names=excluded_names,
         lost_proxies=lost_proxies,
         totals_warnings=_read_totals_warnings(client, open_codes, meeting) if checks_totals else {},
+        takes_nominations=takes_nominations,
+        has_call=takes_nominations and find_call(folder, meeting.name) is not None,
+        nomination_warnings={
+            vote.name: vote_warnings(client, folder, meeting, vote)
+            for vote in meeting.votes
+            if is_unopened(vote)
+        },
         outdated_instructions=outdated,
         waiting_requests=count_waiting(with_numbers, requests),
         needs_key=needs_key(folder, meeting.terms),

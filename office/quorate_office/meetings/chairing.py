@@ -12,6 +12,7 @@ from quorate_office.meetings.door import end_stale_proxies
 from quorate_office.meetings.meeting_key import retire
 from quorate_office.meetings.proxy_requests import follow_meeting
 from quorate_office.meetings.refusals import MeetingRefused, require
+from quorate_office.nomination_records import Source, SourceKind, forget_call
 from quorate_office.roll.credentials import CodeList, codes_in
 from quorate_office.roll.electorates.secret import delete_secrets
 from quorate_office.roll.shares.units import settled_unit
@@ -91,6 +92,7 @@ def delete_meeting(client: Client, folder: Path, name: str) -> None:
     if terms.has_electorate:
         delete_secrets(codes_in(folder), [terms.meeting_id])
     participants.forget_deleted(client, folder)
+    forget_call(folder, Source(SourceKind.MEETING, name))
     with MailQueue.open(folder, create=False) as queue:  # the next meeting may get this name
         if any(scheduled == name for scheduled, _ in queue.reminders()):
             queue.set_reminders(name, [])

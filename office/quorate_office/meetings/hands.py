@@ -48,6 +48,7 @@ from quorate_office.meetings.later_changes import changes_since, have_members_ch
 from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.proxy_requests import follow_meeting
 from quorate_office.meetings.refusals import MeetingRefused, require
+from quorate_office.nomination_checks import require_candidates, vote_warnings
 from quorate_office.publishing import fetch_publication
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
@@ -183,6 +184,7 @@ def plan_hands(client: Client, meeting: str, which: str, *, held_us: int = 0) ->
     if client.get_roll_head().data_format < DataFormat.V6:
         raise Unsupported(NEEDS_FORMAT_6)
     guards.require_no_other_vote(current, vote.name)
+    require_candidates(vote.draft.questions)
     if not votes.is_unopened(vote):
         _check_room_for_copy(client, current, vote)
 
@@ -238,6 +240,8 @@ def cautions(client: Client, codes: CodeList | None, plan: HandsPlan) -> list[Me
     if plan.held_us and not plan.is_entered:
         original = _chain_of_copies(meeting, plan.vote)[0]
         warnings += changes_since(client, codes, meeting, original, plan.held_us)
+    if codes is not None and not plan.is_entered:
+        warnings += vote_warnings(client, codes.store.folder, meeting, plan.vote)
     return warnings
 
 

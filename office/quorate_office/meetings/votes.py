@@ -43,6 +43,7 @@ from quorate_office.meetings.guards import (
 from quorate_office.meetings.proxy_requests import follow_meeting
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.meetings.secret import open_secret_vote, prepare
+from quorate_office.nomination_checks import require_candidates
 from quorate_office.publishing import find_publication
 from quorate_office.roll.credentials import CodeList
 from quorate_office.sealed import actions
@@ -210,6 +211,7 @@ def open_vote(  # noqa: PLR0913 - a vote, what the chair saw, and the officer's 
         raise MeetingRefused(ActionOutcome.DRAFT_CHANGED)
     is_new = is_unopened(vote)
     if is_new:
+        require_candidates(vote.draft.questions)
         if check is not None:
             check(current, vote)
         if vote.draft.secret:

@@ -29,6 +29,7 @@ from quorate_counting.definition import ELECTION_CODES, LASTING_CODES
 from quorate_counting.display import quoted
 from quorate_office.code_count import begin_count
 from quorate_office.lan import require_https
+from quorate_office.nomination_checks import require_candidates
 from quorate_office.roll import intents
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates import writing
@@ -258,6 +259,7 @@ def _check(client: Client, setup: SetupFolder) -> tuple[Definition, WrittenElect
     elif frozen is not None and not setups.is_announced(client, frozen):
         raise _changed_after_freeze(setup)
     setups.require_future_end(client, setup, written)
+    require_candidates(written.definition.questions)
     _require_https(setup, written.definition.groups)
     if setups.is_taken(client, written.name):
         raise local_error(
@@ -301,6 +303,7 @@ def _check_freeze(client: Client, setup: SetupFolder) -> WrittenElection | None:
             + setups.hint(setup, f"quorate trustee new {setup.draft_file.name}")
         )
     setups.require_future_end(client, setup, written)
+    require_candidates(written.definition.questions)
     _require_https(setup, written.definition.groups)
     return written
 

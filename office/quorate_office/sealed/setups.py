@@ -33,6 +33,7 @@ from quorate_client.validation import from_microseconds
 from quorate_common.messages import Message
 from quorate_counting.pitfalls import find_pitfalls
 from quorate_office.election_sets import election_or_set
+from quorate_office.nomination_records import Source, SourceKind, forget_call
 from quorate_office.roll import named_voters
 from quorate_office.roll.directory import Member
 from quorate_office.roll.electorates.secret import stored_ids
@@ -112,6 +113,7 @@ def thaw(client: Client, setup: SetupFolder, *, discard: bool = False) -> Action
             result = _unfreeze(client, setup, election_id, discard=discard)
         if discard and result.outcome == ActionOutcome.DONE:
             forget_passphrases(setup.file.parent, setup.file.name)
+            forget_call(setup.file.parent, Source(SourceKind.FILE, setup.file.name))
             setup.delete()
     return result
 

@@ -5,6 +5,8 @@ Trustees' files, sending one mail again and fresh codes for everybody are left t
 
 import html
 import re
+from dataclasses import replace
+from datetime import timedelta
 from functools import partial
 
 from lifecycle.bylaws import SEATS
@@ -242,6 +244,10 @@ class Desk(CommandLine):
         if election.kind == "trustees" or is_committee or election.leaves_ties:
             super().announce(election)
             return
+        self._write_draft(election)
+        self._open_draft(election)
+
+    def _write_draft(self, election):
         template = "motion" if election.choices == MOTION else "person"
         self._open("/draft/new", template=template, **_options(election))
         given = _question(election, QUESTION) | {
@@ -259,6 +265,36 @@ class Desk(CommandLine):
         self._send(
             "/draft/write", given, if_asked=rare, button={"do": "save", "groups": election.groups}
         )
+
+    def call_for_nominations(self, election, *, by_hand):
+        self._write_draft(replace(election, choices=(by_hand,)))
+        self._open_nominations(election)
+        deadline = f"{self.world.now + timedelta(days=2):%Y-%m-%dT%H:%M}"
+        self._send("/nominations/call", {"deadline": deadline, "questions": "/q1"})
+
+    def _open_nominations(self, election, nominee=""):
+        self._open("/nominations", kind="draft", name=election.name)
+        if nominee:
+            self._show(self._browser.get(self._page.links[nominee]))
+
+    def accept_non_member(self, election, nominee):
+        self._open_nominations(election, nominee)
+        [*_, form] = self._forms("/nominations/match")  # the others are suggestions
+        self._page.forms[:] = [form]
+        self._send("/nominations/match", {"person": nominee, "non_member": "yes"})
+        self._open_nominations(election, nominee)
+        self._send("/nominations/answer", button={"answer": "yes"})
+
+    def refuse_nominee(self, election, nominee):
+        self._open_nominations(election, nominee)
+        self._send("/nominations/refuse", {"reason": "Not eligible."})
+
+    def put_on_ballot(self, election):
+        self._open_nominations(election)
+        self._send("/nominations/fill")
+
+    def announce_draft(self, election):
+        self._open("/draft", name=election.name)
         self._open_draft(election)
 
     def hold_again(self, first, repeat):

@@ -168,3 +168,30 @@ async def test_an_earlier_link_follows_the_portal_to_its_own_name():
 def test_wrong_settings_for_the_portal_are_refused(settings, problem):
     with pytest.raises(ValidationError, match=problem):
         Settings(cluster=Path("cluster.toml"), **settings)
+
+
+async def test_only_a_nominees_form_may_be_large(socket_path):
+    photo = {"photo": ("photo.jpg", bytes(3 << 20))}
+    async with browser_at(socket_path) as browser:
+        without_desk = await browser.post(portal.UPLOAD_PATH, files=photo)
+        elsewhere = await browser.post("/portal/nominate", files=photo)
+    assert "not available at the moment" in without_desk.text
+    assert elsewhere.status_code == 413
+
+
+async def test_a_photo_reaches_the_portal_whole(socket_path):
+    sizes = []
+
+    async def answer(reader, writer):
+        head = (await reader.readuntil(b"\r\n\r\n")).decode()
+        size = int(re.search(r"content-length: (\d+)", head)[1])
+        sizes.append(len(await reader.readexactly(size)))
+        writer.write(b"HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n")
+        writer.close()
+
+    async with (
+        await asyncio.start_unix_server(answer, socket_path),
+        browser_at(socket_path) as browser,
+    ):
+        response = await browser.post(portal.UPLOAD_PATH, content=bytes(3 << 20))
+    assert (response.status_code, sizes) == (200, [3 << 20])

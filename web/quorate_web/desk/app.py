@@ -14,6 +14,7 @@ from quorate_web.desk.hosting import routes as hosting
 from quorate_web.desk.mail import routes as mail
 from quorate_web.desk.meetings import routes as meetings
 from quorate_web.desk.members import routes as members
+from quorate_web.desk.nominations import routes as nominations
 from quorate_web.desk.paper import routes as paper
 from quorate_web.desk.refresh import RefreshMiddleware
 from quorate_web.desk.request import LOGIN_PATH, RESPONSE_PATH, answer, http_error
@@ -38,6 +39,7 @@ ROUTES = [
     *members.ROUTES,
     *elections.ROUTES,
     *meetings.ROUTES,
+    *nominations.ROUTES,
     *paper.ROUTES,
     *mail.ROUTES,
     *hosting.ROUTES,

@@ -33,6 +33,7 @@ _SCREENS = {
     "/election/replace /election/dispute /election/notice /election/withdraw /election/annul "
     "/election/remark",
     "guides/next-year": "/log",
+    "guides/nominations": "/nominations",
     "guides/paper": "/paper",
     "guides/secret-ballots": "/secret /caveats",
     "guides/secret-ballots-with-trustees": "/sealed /trustees /hand-in",

@@ -57,7 +57,7 @@ OTHER_SOURCES = (
 _FOR_VOTERS = re.compile(
     r"booth|counting/|letter:(?!trustee$|officer$)"
     r"|office/(i18n/(?!desk_)|jobs/prox|letters|mail|meetings|paper|publishing|results)"
-    r"|office/(answer_lines|named_votes|register)\b"
+    r"|office/(answer_lines|named_votes|nominations/(letters|notices)|register)\b"
     r"|web/(site|server/(?!i18n/errors)|desk/portal/(?!templates/tested))"
     r"|web/desk/meetings/templates/(projector|macros)"
 )

@@ -9,6 +9,7 @@ from starlette.middleware import Middleware
 from starlette.requests import Request
 from starlette.responses import Response
 from starlette.routing import Mount, Route
+from starlette.types import ASGIApp
 
 from quorate_web.server import messages
 from quorate_web.server.admission import AdmissionMiddleware, AdmissionQueue
@@ -19,6 +20,7 @@ from quorate_web.server.middleware.security import (
     BodyLimitMiddleware,
     CsrfMiddleware,
     SecurityHeadersMiddleware,
+    except_at,
 )
 from quorate_web.server.readiness import Readiness
 from quorate_web.server.rendering import Renderer
@@ -114,7 +116,7 @@ def make_app(
                 certificate_names=certificate_names,
             ),
             Middleware(LinkRepairMiddleware),
-            Middleware(BodyLimitMiddleware),
+            Middleware(_with_body_limits),
             Middleware(ErrorMiddleware),
             Middleware(AdmissionMiddleware, queue, _BALLOTS, _NEVER_QUEUED),
         ],
@@ -123,10 +125,16 @@ def make_app(
     app.state.site = Site(settings, client, Renderer(settings))
     app.state.queue = queue
     app.state.portal_slots = asyncio.Semaphore(portal.SLOTS)
+    app.state.upload_slots = asyncio.Semaphore(portal.SLOTS)
     app.state.holds = hold.Holds()
     app.state.records = RecordCache(client)
     app.state.readiness = Readiness(client)
     return app
+
+
+def _with_body_limits(app: ASGIApp) -> ASGIApp:
+    """Return the application behind the limit on each request's size."""
+    return except_at(portal.UPLOAD_PATH, portal.with_upload_limit(app), BodyLimitMiddleware(app))
 
 
 async def _http_error(request: Request, error: Exception) -> Response:

@@ -50,6 +50,8 @@ from quorate_office.election_toml import format_election_file, read_draft_file, 
 from quorate_office.elections import drafting
 from quorate_office.elections.drafting import definition_of, draft_or_empty
 from quorate_office.elections.refusals import EndPassedError
+from quorate_office.nomination_checks import draft_warnings
+from quorate_office.nomination_records import Source, SourceKind
 from quorate_office.roll import named_voters
 from quorate_office.roll.credentials import CodeList, codes_in
 from quorate_office.roll.directory import Member
@@ -259,6 +261,8 @@ def announce(  # noqa: PLR0913 - one argument per option
             definition = definition_of(draft)
             folder = (codes or Path()).parent
             warnings += capacity_warnings(client, folder, definition, voters=voters)
+            source = Source(SourceKind.DRAFT, name)
+            warnings += draft_warnings(client, folder, source, definition.questions)
             show_preview(settings, definition, warnings, voters)
             if code_list is not None and definition.codes == ELECTION_CODES:
                 warn_if_empty(code_list)

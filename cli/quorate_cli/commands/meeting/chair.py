@@ -43,6 +43,7 @@ from quorate_counting.publishing.sentences import Translate
 from quorate_office.elections.closing import Doubt
 from quorate_office.i18n import translations
 from quorate_office.meetings import chairing, guards, proxy_requests, secret, votes, write_ins
+from quorate_office.nomination_checks import vote_warnings
 from quorate_office.publishing import fetch_publication
 from quorate_office.roll.credentials import open_codes
 
@@ -111,7 +112,7 @@ def open_(
     Example: quorate meeting open agm
     """
     with settings.client() as client, repeat_hint(settings, name):
-        check = _AmendmentCheck(settings, client, codes)
+        check = _OpeningCheck(settings, client, codes)
         opening = votes.open_vote(
             client,
             officer_folder(codes),
@@ -124,12 +125,16 @@ def open_(
         _report_opening(settings, opening, check.warn(opening))
 
 
-class _AmendmentCheck:
-    """Warns once of a motion's amendments: a terminal before it opens, and a script afterwards."""
+class _OpeningCheck:
+    """Warns once of amendments and nominations: a terminal before opening, a script afterwards."""
 
     def __init__(self, settings: Settings, client: Client, codes: Path | None) -> None:
-        self._warnings_for = partial(amendment_warnings, settings, client, codes)
+        self._about_amendments = partial(amendment_warnings, settings, client, codes)
+        self._about_nominations = partial(vote_warnings, client, officer_folder(codes))
         self._asks = in_terminal() and not settings.json
+
+    def _warnings_for(self, meeting: Meeting, vote: MeetingVote) -> list[str]:
+        return [*self._about_amendments(meeting, vote), *self._about_nominations(meeting, vote)]
 
     def ask(self, meeting: Meeting, vote: MeetingVote) -> None:
         """In a terminal, ask whether the wording stays."""
@@ -345,7 +350,7 @@ def repeat(
     """
     gettext = for_members(codes)
     with settings.client() as client, repeat_hint(settings, name):
-        check = _AmendmentCheck(settings, client, codes)
+        check = _OpeningCheck(settings, client, codes)
         opening = votes.open_repeat(
             client,
             officer_folder(codes),

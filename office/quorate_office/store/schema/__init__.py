@@ -13,6 +13,7 @@ from quorate_office.store.schema import (
     meetings,
     member_sets,
     members,
+    nominations,
     paper,
     portal,
     proxies,
@@ -30,6 +31,7 @@ TABLES = (
     *electorates.TABLES,
     *mail.TABLES,
     *meetings.TABLES,
+    *nominations.TABLES,
     *paper.TABLES,
     *portal.TABLES,
     *proxies.TABLES,
@@ -84,5 +86,6 @@ MIGRATIONS: tuple[Callable[[sqlite3.Connection, Path], None], ...] = (
     _add_missing_tables,  # disclosed codes
     _add_missing_tables,  # the named voters of drafts
     _add_missing_tables,  # sets of members, and automatic mail
+    _add_missing_tables,  # nominations
 )
 """The migration at index N leads from version N to N + 1. It gets the officer's folder."""

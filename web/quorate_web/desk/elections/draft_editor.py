@@ -22,6 +22,8 @@ from quorate_office.elections import drafting
 from quorate_office.elections.refusals import EndPassedError, Refused
 from quorate_office.elections.runoff import questions_to_repeat, sealed_terms
 from quorate_office.elections.usual_groups import usual_groups
+from quorate_office.nomination_records import Source, SourceKind, read_calls
+from quorate_office.nominations.calls import carry_call
 from quorate_office.roll import named_voters
 from quorate_office.roll.shares.units import UnitError
 from quorate_office.sealed.election_files import load_setup
@@ -297,6 +299,7 @@ async def _save_draft(ctx: DeskContext, election: WrittenElection) -> Response:
         lambda client: drafting.save_draft(client, ctx.desk.folder, election, replaces=seen_hash)
     )
     if saved.act.outcome == ActionOutcome.DONE:
+        await _carry_call(ctx, Source(SourceKind.DRAFT, election.name))
         return redirect("/draft", name=election.name)
     if saved.act.outcome != ActionOutcome.DRAFT_CHANGED:
         return await _show_refusal(ctx, 409, "name", action_error(saved.act)[1])
@@ -317,7 +320,16 @@ async def _save_sealed(ctx: DeskContext, election: WrittenElection, table: Table
         )
     except FileExistsError as error:
         return await _show_conflict(ctx, error.args[0])
+    await _carry_call(ctx, Source(SourceKind.FILE, path.name))
     return redirect("/sealed", file=path.name)
+
+
+async def _carry_call(ctx: DeskContext, saved: Source) -> None:
+    """Let the nominations of the edited draft go with the one that was saved."""
+    if await asyncio.to_thread(read_calls, ctx.desk.folder):
+        file = ctx.form.value("file")
+        replaces = read_seen_hash(ctx.form, "replaces")
+        await ctx.desk.members(partial(carry_call, new=saved, file=file, replaces=replaces))
 
 
 async def _show_conflict(ctx: DeskContext, existing: Path) -> Response:

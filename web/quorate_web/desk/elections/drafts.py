@@ -15,6 +15,8 @@ from quorate_common.sample_members import is_practice
 from quorate_counting.definition import Definition
 from quorate_office.capacity import capacity_warnings
 from quorate_office.elections import drafting
+from quorate_office.nomination_checks import draft_warnings
+from quorate_office.nomination_records import Source, SourceKind
 from quorate_office.roll import named_voters
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.electorates.writing import Progress
@@ -171,6 +173,10 @@ async def _show_draft(ctx: DeskContext, name: str, *, unsure: bool = False) -> R
     voters = len(named) + sum(group_sizes.get(group, 0) for group in definition.groups)
     warnings = await ctx.desk.run(
         lambda client: capacity_warnings(client, ctx.desk.folder, definition, voters=named)
+    )
+    source = Source(SourceKind.DRAFT, draft.name)
+    warnings += await ctx.desk.run(
+        lambda client: draft_warnings(client, ctx.desk.folder, source, definition.questions)
     )
     page_url = f"/draft?{urlencode({'name': draft.name})}"
     page = DraftPage(

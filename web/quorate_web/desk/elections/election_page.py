@@ -29,6 +29,7 @@ from quorate_office.elections.voters import missing_members
 from quorate_office.jobs.turnout import history
 from quorate_office.letters.wording import Wording
 from quorate_office.mail.untold import Untold
+from quorate_office.nomination_records import Call, find_call
 from quorate_office.relay.officer import Progress
 from quorate_office.roll.directory import Member
 from quorate_office.roll.shares.units import weight_unit
@@ -96,6 +97,8 @@ class ElectionPage(Page):
     title: str
     decision: Decision | None
     """Its number in the register."""
+    call: Call | None
+    """Its call for nominations."""
     voting_site: str
     auditors_link: str = field(repr=False)
     public_link: PublicLink | None
@@ -198,6 +201,7 @@ async def _show(
         election_status=status,
         title=await _title(ctx, details),
         decision=await number_of(ctx, name) if election.is_decision else None,
+        call=await asyncio.to_thread(find_call, ctx.desk.folder, election.meeting or name),
         voting_site=site,
         auditors_link=await _auditors_link(ctx, status, site),
         public_link=public_link(ctx.desk, name, election.groups) if has_public_link else None,

@@ -12,6 +12,7 @@ from typing import cast
 from quorate_counting.answer_words import answers_field, named_answers, sure_meaning
 from quorate_counting.people import suggests_people
 from quorate_counting.questions import (
+    AWAITED_CANDIDATES,
     MAX_CHOICES,
     MOTION_CHOICES,
     NONE_OF_THE_ABOVE,
@@ -50,7 +51,7 @@ def question_table(prefix: str, fields: Fields) -> Table:
         "method": fields.get("method") or PLURALITY.name,
         "blank": bool(fields.get("blank")),
     }
-    choices = read_lines(fields.get("choices", ""))
+    choices = _listed_choices(fields)
     if choices or not method.is_motion:
         table["choices"] = choices
     for name in NUMBERS:
@@ -76,6 +77,21 @@ def question_table(prefix: str, fields: Fields) -> Table:
     if weighted := fields.get("weighted"):
         table["weighted"] = weighted == "yes"
     return table | _winners_word(fields)
+
+
+def _listed_choices(fields: Fields) -> list[str]:
+    """Return the typed choices, or the placeholder if members are yet to nominate them."""
+    choices = read_lines(fields.get("choices", ""))
+    if not choices and fields.get("nominated") and not method_of(fields).is_motion:
+        return [AWAITED_CANDIDATES]
+    return choices
+
+
+def _choice_fields(choices: Sequence[str]) -> dict[str, str]:
+    """Return the fields that `_listed_choices` reads."""
+    if list(choices) == [AWAITED_CANDIDATES]:
+        return {"choices": "", "nominated": "yes"}
+    return {"choices": "\n".join(choices)}
 
 
 def _winners_word(fields: Fields) -> Table:
@@ -252,6 +268,13 @@ def with_all_details(fields: Fields) -> Fields:
     return {**without_details(fields), **_numbered(rows)}
 
 
+def without_stray_details(fields: Fields) -> Fields:
+    """Return the question without the details of choices that it no longer has."""
+    choices = _choices(fields)
+    rows = [row for row in details_in(fields).values() if _choice_of(row) in choices]
+    return {**without_details(fields), **_numbered(rows)}
+
+
 def without_details(fields: Fields) -> Fields:
     """Return the question without its choices' details."""
     return {name: value for name, value in fields.items() if not _DETAILS_FIELD.fullmatch(name)}
@@ -327,7 +350,7 @@ def question_fields(question: Question, statements: Mapping[str, str]) -> dict[s
         "id": question.id,
         "text": question.text,
         "description": question.description,
-        "choices": "\n".join(choices),
+        **_choice_fields(choices),
         "method": question.counting_method.short_name,
         "grades": "\n".join(question.grades) if "grades" in settings else "",
         "ties": question.ties,

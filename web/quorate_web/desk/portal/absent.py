@@ -42,7 +42,7 @@ from quorate_web.desk.portal.proxy_form import (
     form_items,
     parse_request,
 )
-from quorate_web.desk.portal.request import BUSY, Visit, portal_page
+from quorate_web.desk.portal.request import BUSY, MemberThreads, Visit, portal_page
 from quorate_web.server.form import Form, FormFields
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.middleware.rate_limit import Rate
@@ -58,13 +58,6 @@ _OTHER_CODE = lazy("This code does not work here. Use your newest invitation to 
 _STALE = lazy("This page was out of date. Check where your request stands now.")
 _NO_MEMBER = (InvalidRequest, NotFound, Unauthenticated)
 _log = once_a_minute(__name__)
-
-
-class _Threads(asyncio.Semaphore):
-    """Members get two of the desk's threads at most."""
-
-    def __init__(self) -> None:
-        super().__init__(2)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -140,7 +133,7 @@ async def form(visit: Visit) -> Response:
         if not desk.rate_limiter.allow(FORMS, mine.name):
             return _ask_for_code(visit, 429, LOGIN_ERRORS["often"], filled)
         sender = absence.Sender(mine.number, mine.name, key.public_bytes)
-        async with desk.state.of(_Threads):
+        async with desk.state.of(MemberThreads):
             errors = await desk.run(lambda client: _save(client, visit, name, sender, posted))
             meeting, requests = await desk.run(lambda client: settle(client, desk.folder, name))
             wordings = await asyncio.to_thread(read_former_wordings, desk.folder, meeting)
@@ -215,7 +208,7 @@ async def instructions(visit: Visit) -> Response:
         meeting = await desk.client.get_meeting(name)
         ballots = _own_ballots(meeting, mine) if "own" in posted else _held_ballots(meeting, mine)
         members = {ballot.member for ballot in ballots}
-        async with desk.state.of(_Threads):
+        async with desk.state.of(MemberThreads):
             requests = await asyncio.to_thread(read_requests, desk.folder, meeting, members)
             wordings = await asyncio.to_thread(read_former_wordings, desk.folder, meeting)
     except QuorateError as error:

@@ -5,11 +5,11 @@ from collections.abc import Sequence
 from starlette.applications import Starlette
 from starlette.middleware import Middleware
 from starlette.routing import Route
-from starlette.types import ASGIApp, Receive, Scope, Send
+from starlette.types import ASGIApp
 
-from quorate_office.accounts.address import PORTAL_PATH
+from quorate_office.accounts.address import ANSWER_PATH, NOMINATE_PATH, PORTAL_PATH
 from quorate_office.sign_in.flow import CALLBACK_PATH, PAGE_PATH, START_PATH
-from quorate_web.desk.portal import absent, send_link, sign_in
+from quorate_web.desk.portal import absent, nominate, send_link, sign_in
 from quorate_web.desk.portal.request import colours, logo
 from quorate_web.desk.portal.sign_in_service import SignInService
 from quorate_web.desk.state import DeskSite
@@ -18,8 +18,10 @@ from quorate_web.server.middleware.security import (
     BodyLimitMiddleware,
     CsrfMiddleware,
     SecurityHeadersMiddleware,
+    except_at,
 )
 from quorate_web.server.static_files import StaticFilesApp
+from quorate_web.site.views.portal import with_upload_limit
 from quorate_web.site.views.site import alive
 
 MAX_BODY_BYTES = 2 << 10
@@ -68,6 +70,11 @@ def _make_app(
             Route(f"{root}/proxy", absent.entrance),
             Route(f"{root}/proxy", absent.form, methods=["POST"]),
             Route(f"{root}{absent.INSTRUCTIONS_PATH}", absent.instructions, methods=["POST"]),
+            Route(f"{root}{NOMINATE_PATH}", nominate.nominate),
+            Route(f"{root}{NOMINATE_PATH}", nominate.propose, methods=["POST"]),
+            Route(f"{root}{ANSWER_PATH}", nominate.answer_form),
+            Route(f"{root}{ANSWER_PATH}", nominate.answer, methods=["POST"]),
+            Route(f"{root}{nominate.PHOTO_PATH}", nominate.photo),
             Route(f"{root}/ready", alive),  # its pages say what does not work
             *routes,
         ],
@@ -90,24 +97,15 @@ def _with_origin_check(app: ASGIApp, origin: str) -> ASGIApp:
     """Return the application behind the check of each request's origin."""
     checked = CsrfMiddleware(app, (origin,), loopback_only=False, exact=True)
     # The voting site asks for instructions, from its own origin.
-    return _except_at(absent.INSTRUCTIONS_PATH, app, checked)
+    return except_at(absent.INSTRUCTIONS_PATH, app, checked)
 
 
 def _with_body_limits(app: ASGIApp, root: str) -> ASGIApp:
     """Return the application behind the limit on each request's size."""
     with_small_body = BodyLimitMiddleware(app, MAX_BODY_BYTES, BODY_TIMEOUT_S)
     # A proxy form may be as large as a ballot.
-    return _except_at(f"{root}/proxy", BodyLimitMiddleware(app), with_small_body)
-
-
-def _except_at(path: str, exception: ASGIApp, default: ASGIApp) -> ASGIApp:
-    """Return an application that is `default`, but `exception` at one path."""
-
-    async def dispatch(scope: Scope, receive: Receive, send: Send) -> None:
-        app = exception if scope.get("path") == path else default
-        await app(scope, receive, send)
-
-    return dispatch
+    with_forms = except_at(f"{root}/proxy", BodyLimitMiddleware(app), with_small_body)
+    return except_at(f"{root}{ANSWER_PATH}", with_upload_limit(app), with_forms)
 
 
 async def close_portal(app: Starlette) -> None:

@@ -1,5 +1,6 @@
 """The request context of the portal's pages: the organisation's look, language and rate limit."""
 
+import asyncio
 import time
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
@@ -23,6 +24,13 @@ from quorate_web.site.views import site
 PAGES = Rate(120, 120, "the portal's limit on pages")
 BUSY = lazy("This did not work just now. Please try again in a minute.")
 _RELOAD_EVERY_S = 1.0
+
+
+class MemberThreads(asyncio.Semaphore):
+    """Members get two of the desk's threads at most."""
+
+    def __init__(self) -> None:
+        super().__init__(2)
 
 
 class _Reload:
@@ -80,9 +88,10 @@ class Visit:
         return HTMLResponse(html, status, {"Content-Security-Policy": policy})
 
 
-def portal_page(
-    view: Callable[[Visit], Awaitable[Response]], rate: Rate = PAGES
-) -> Callable[[Request], Awaitable[Response]]:
+PortalView = Callable[[Visit], Awaitable[Response]]
+
+
+def portal_page(view: PortalView, rate: Rate = PAGES) -> Callable[[Request], Awaitable[Response]]:
     """Make a rate-limited endpoint of a view."""
 
     @wraps(view)

@@ -225,3 +225,13 @@ class BodyLimitMiddleware:
             return message
 
         await self._app(scope, limited_receive, send)
+
+
+def except_at(path: str, exception: ASGIApp, default: ASGIApp) -> ASGIApp:
+    """Return an application that is `default`, but `exception` at one path."""
+
+    async def dispatch(scope: Scope, receive: Receive, send: Send) -> None:
+        app = exception if scope.get("path") == path else default
+        await app(scope, receive, send)
+
+    return dispatch

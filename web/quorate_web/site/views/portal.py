@@ -6,9 +6,12 @@ booth, whose secrets the desk must not reach.
 Rule 1. No cookie passes in either direction, and no other header than those named here.
 Rule 2. The portal can serve no script. Its pages may run only `_SCRIPT`, which this server serves.
 Rule 3. A desk that hangs delays no ballot: these requests wait for slots of their own.
+Rule 4. A nominee's photo is passed on as it arrives, so it takes no memory here. Such uploads are
+        slow, and so they have other slots than the pages.
 """
 
 import asyncio
+from collections.abc import AsyncIterator
 from contextlib import closing
 from typing import NamedTuple
 from urllib.parse import quote
@@ -17,22 +20,28 @@ import h11
 from starlette.datastructures import Headers
 from starlette.requests import Request
 from starlette.responses import RedirectResponse, Response
+from starlette.types import ASGIApp
 
 from quorate_common.address import parse_address
 from quorate_common.logs import once_a_minute
-from quorate_office.accounts.address import PORTAL_PATH
+from quorate_office.accounts.address import ANSWER_PATH, PORTAL_PATH
 from quorate_web.server.i18n import lazy
+from quorate_web.server.middleware.security import MAX_BODY_BYTES, BodyLimitMiddleware
 from quorate_web.server.request import RequestContext
 from quorate_web.site.views import hold
 
 PREFIX = f"{PORTAL_PATH}/"
 SLOTS = 32
 TIMEOUT_S = 20.0
+UPLOAD_PATH = PORTAL_PATH + ANSWER_PATH
+MAX_UPLOAD_BYTES = 200 << 20
+"""Far more than a photo may have, so that the portal can refuse one and keep the statement."""
+UPLOAD_TIMEOUT_S = 600.0
 MAX_RESPONSE_BYTES = 8 << 20
 _CHUNK_BYTES = 64 << 10
 _SCRIPT = "/looks/portal-code.js"
 _REQUEST_HEADERS = (b"accept-language", b"content-type")
-_MEDIA_TYPES = frozenset({"application/json", "text/html", "text/plain"})
+_MEDIA_TYPES = frozenset({"application/json", "image/jpeg", "text/html", "text/plain"})
 """Browsers run none of these as a script, because every response says `nosniff`."""
 _UNAVAILABLE = (
     lazy("This page is not available at the moment"),
@@ -54,15 +63,31 @@ async def portal(request: Request) -> Response:
     upstream: str = request.app.state.site.settings.portal_upstream
     if not upstream:
         return _answer_earlier_link(request)
-    body = await request.body()
+    is_upload = request.method == "POST" and request.scope["path"] == UPLOAD_PATH
+    if is_upload:
+        slots = request.app.state.upload_slots
+        timeout_s = UPLOAD_TIMEOUT_S + TIMEOUT_S
+        size = request.headers.get("content-length")
+    else:
+        slots = request.app.state.portal_slots
+        timeout_s = TIMEOUT_S
+        size = str(len(await request.body()))  # a slow client holds no slot
+    body = request.stream()
     try:
-        async with asyncio.timeout(TIMEOUT_S), request.app.state.portal_slots:
-            reply = await _exchange(upstream, _request_head(request, len(body)), body)
+        async with asyncio.timeout(timeout_s), slots:
+            reply = await _exchange(upstream, _request_head(request, size), body)
     except (OSError, h11.ProtocolError) as error:
+        async for _ in body:  # a browser shows no response while it is still sending
+            pass
         # The error's text may quote the request.
         _log.warning(f"the portal at {upstream} does not answer: {type(error).__name__}")
         return RequestContext(request, {}).show_message(*_UNAVAILABLE, status=503)
     return Response(reply.body, reply.status, _response_headers(request, reply))
+
+
+def with_upload_limit(app: ASGIApp) -> ASGIApp:
+    """Return an application behind the limits for a form with a nominee's photo."""
+    return BodyLimitMiddleware(app, MAX_UPLOAD_BYTES, UPLOAD_TIMEOUT_S)
 
 
 def _answer_earlier_link(request: Request) -> Response:
@@ -74,7 +99,7 @@ def _answer_earlier_link(request: Request) -> Response:
     return RedirectResponse(f"{own_origin}/{page}?{request.url.query}", 303)
 
 
-def _request_head(request: Request, body_bytes: int) -> h11.Request:
+def _request_head(request: Request, size: str | None) -> h11.Request:
     """Return the request line and the headers that the portal gets (rule 1)."""
     target = quote(request.scope["path"]).encode()
     if query := request.scope["query_string"]:
@@ -82,7 +107,7 @@ def _request_head(request: Request, body_bytes: int) -> h11.Request:
     headers = [(name, value) for name, value in request.headers.raw if name in _REQUEST_HEADERS]
     headers += [
         (b"connection", b"close"),
-        (b"content-length", str(body_bytes).encode()),
+        (b"transfer-encoding", b"chunked") if size is None else (b"content-length", size.encode()),
         (b"host", b"localhost"),
     ]
     if request.client:  # the portal's limits count by it
@@ -90,7 +115,7 @@ def _request_head(request: Request, body_bytes: int) -> h11.Request:
     return h11.Request(method=request.method, target=target, headers=headers)
 
 
-async def _exchange(upstream: str, head: h11.Request, body: bytes) -> _Reply:
+async def _exchange(upstream: str, head: h11.Request, body: AsyncIterator[bytes]) -> _Reply:
     """Send one request on a connection of its own. Raises OSError and h11.ProtocolError."""
     if upstream.startswith("/"):
         reader, writer = await asyncio.open_unix_connection(upstream)
@@ -98,8 +123,12 @@ async def _exchange(upstream: str, head: h11.Request, body: bytes) -> _Reply:
         reader, writer = await asyncio.open_connection(*parse_address(upstream))
     with closing(writer):
         connection = h11.Connection(h11.CLIENT)
-        for event in (head, h11.Data(body), h11.EndOfMessage()):
-            writer.write(connection.send(event) or b"")
+        writer.write(connection.send(head) or b"")
+        async for chunk in body:
+            writer.write(connection.send(h11.Data(chunk)) or b"")
+            if writer.transport.get_write_buffer_size() > MAX_BODY_BYTES:
+                await writer.drain()
+        writer.write(connection.send(h11.EndOfMessage()) or b"")
         return await _read_reply(connection, reader)
 
 

@@ -1,0 +1,105 @@
+"""Plans a call's mail in the mail queue, which then sends it like any other.
+
+A call has two batches. Its INVITATION goes once to each member who may nominate. Its NOTICE has one
+delivery for each member with news. That delivery's `code_hash` lists the ids of the news, and it is
+sent again when there is a new one. So mail follows from the store, and a crash loses none.
+"""
+
+import time
+from collections.abc import Mapping, Sequence
+from typing import NamedTuple
+
+from quorate_client import LocalError
+from quorate_common.address import is_local_url
+from quorate_office.mail.queue import PENDING, Delivery, Kind, MailQueue, State, new_token
+from quorate_office.mail.runs import Runs
+from quorate_office.nomination_records import Call
+from quorate_office.nominations.calls import LiveCall
+from quorate_office.nominations.notices import News, address_of
+from quorate_office.organisation.mail_account import parse_email
+from quorate_office.roll.directory import Member
+
+_PUBLIC_LINK = "public"
+"""It counts as news, so that a link that worked only on the officer's computer is replaced."""
+
+
+class MailReport(NamedTuple):
+    """Where a call's mail stands. `invitations` and `news` are by login id."""
+
+    invitations: Mapping[str, Delivery]
+    news: Mapping[str, Delivery]
+    problem: str
+    """Why sending has paused, or ""."""
+
+
+def _batch_of(queue: MailQueue, call: Call, kind: Kind) -> int | None:
+    """Return the id of one of a call's batches, if it has begun."""
+    batches = [batch.id for batch in queue.batches(call.mail_name) if batch.kind == kind]
+    return batches[-1] if batches else None
+
+
+def stored_deliveries(queue: MailQueue, call: Call, kind: Kind) -> dict[str, Delivery]:
+    """Return one batch's deliveries, by login id."""
+    batch = _batch_of(queue, call, kind)
+    deliveries = [] if batch is None else queue.deliveries(batch)
+    return {delivery.voter: delivery for delivery in deliveries}
+
+
+def read_report(live: LiveCall) -> MailReport:
+    """Return where a call's mail stands."""
+    queue = MailQueue(live.records.store)
+    return MailReport(
+        stored_deliveries(queue, live.call, Kind.INVITATION),
+        stored_deliveries(queue, live.call, Kind.NOTICE),
+        Runs(queue.store).problem(live.call.mail_name, Kind.INVITATION),
+    )
+
+
+def plan_invitations(live: LiveCall, portal: str, stored: Mapping[str, Delivery]) -> list[Delivery]:
+    """Return the deliveries of the call itself. Once it is closed, no more of them go out."""
+    planned = {login: old for login, old in stored.items() if old.state not in PENDING}
+    for member in live.entitled() if live.is_open else ():
+        planned[member.login_id] = _delivery(member, portal, stored.get(member.login_id), ())
+    return list(planned.values())
+
+
+def plan_news(
+    live: LiveCall, portal: str, news: Mapping[str, Sequence[News]], stored: Mapping[str, Delivery]
+) -> list[Delivery]:
+    """Return the deliveries of the members' news."""
+    planned = list[Delivery]()
+    for login, pieces in news.items():
+        if member := live.directory.get(login):
+            planned.append(_delivery(member, portal, stored.get(login), pieces))
+    return planned
+
+
+def _delivery(member: Member, portal: str, old: Delivery | None, news: Sequence[News]) -> Delivery:
+    """Return a member's delivery. A new address has a new link, and so gets the mail again."""
+    address = address_of(member)
+    known = set(old.code_hash.split()) if old else set[str]()
+    due = {piece.id for piece in news}
+    if _PUBLIC_LINK in known or not is_local_url(portal):
+        due.add(_PUBLIC_LINK)
+    told = " ".join(sorted(due))
+    if old is not None and old.address == address and due <= known:
+        return old._replace(code_hash=told)
+    state = State.WAITING if address else State.NO_ADDRESS
+    try:
+        if address:
+            parse_email(address)
+    except LocalError:
+        state = State.REFUSED
+    return Delivery(member.login_id, member.display_name, address, told, new_token(), state)
+
+
+def save_plan(queue: MailQueue, call: Call, kind: Kind, deliveries: Sequence[Delivery]) -> int:
+    """Store one batch's deliveries, and return its id. Call it as the only sender."""
+    return queue.save(
+        _batch_of(queue, call, kind),
+        deliveries,
+        election=call.mail_name,
+        kind=kind,
+        identity=call.mail_name,
+        now=time.time(),
+    )

@@ -1,0 +1,172 @@
+"""What members are told by mail or letter: the call, and news of their nominations.
+
+A member has at most one piece of news for each office that they are named for, and one for each
+refusal. So nothing that another member does can flood them.
+"""
+
+from collections import defaultdict
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import NamedTuple
+
+from quorate_client.validation import from_microseconds
+from quorate_common import sample_members
+from quorate_office.i18n import Edge, translations
+from quorate_office.letters.wording import Wording
+from quorate_office.mail.message import Mail, one_line
+from quorate_office.nomination_records import Nomination, Proposal, short_digest
+from quorate_office.nominations.calls import LiveCall
+from quorate_office.nominations.links import link_of
+from quorate_office.organisation.settings import Organisation
+from quorate_office.relay.turn_mail import compose_note
+from quorate_office.roll.directory import Member
+from quorate_office.roll.languages import language_of
+
+
+class News(NamedTuple):
+    """A member's own nomination, or with `proposal` the refusal of a name that they wrote."""
+
+    nomination: Nomination
+    proposal: Proposal | None = None
+
+    @property
+    def reason(self) -> str:
+        """Why it was refused, or ""."""
+        return (self.proposal or self.nomination).reason
+
+    @property
+    def id(self) -> str:
+        """A text that changes when the member must be told again."""
+        return short_digest(self.nomination.id, self.reason)
+
+
+def news_by_login(live: LiveCall) -> dict[str, list[News]]:
+    """Return each member's news about the offices that the ballot still has."""
+    news = defaultdict[str, list[News]](list)
+    for nomination in live.nominations():
+        if nomination.office not in live.keys:
+            continue
+        if nomination.login:
+            news[nomination.login].append(News(nomination))
+        refused = {
+            proposal.login: proposal
+            for proposal in nomination.proposals
+            if proposal.reason and proposal.login != nomination.login
+        }
+        for login, proposal in refused.items():
+            news[login].append(News(nomination, proposal))
+    return dict(news)
+
+
+def address_of(member: Member) -> str:
+    """Return the address that a member's mail goes to. Sample members get letters."""
+    return "" if member.group == sample_members.GROUP else member.email
+
+
+class Notice:
+    """The texts for one member, in their language. `portal` is the address of the portal."""
+
+    def __init__(
+        self, live: LiveCall, organisation: Organisation, portal: str, member: Member
+    ) -> None:
+        self._live = live
+        self.member = member
+        own_language = language_of(live.directory.codes, member.login_id)
+        self.language = own_language or organisation.language
+        self._sender = replace(organisation, language=self.language)
+        self.gettext = translations(self.language, organisation.shares_word).gettext
+        self.link = link_of(portal, live.call, member, own_language)
+        self.title = one_line(live.ballot.title)
+        self.greeting = Wording(self.language).plain("mail.greeting", name=member.display_name)
+        deadline = from_microseconds(live.call.deadline_us)
+        self._deadline = organisation.format_time(deadline, self.language, edge=Edge.UNTIL)
+
+    def invitation(self) -> list[str]:
+        """Return the paragraphs that call for nominations, if the member can nominate."""
+        gettext = self.gettext
+        live = self._live
+        offices = live.offices_of(self.member)
+        if not offices or not live.is_open:
+            return []
+        paragraphs = [
+            gettext("You can nominate yourself or somebody else for:"),
+            "\n".join(f"• {one_line(live.text(office))}" for office in offices),
+            gettext("Nominations are open until %(when)s.") % {"when": self._deadline},
+        ]
+        if live.call.seconders:
+            text = gettext("Seconders needed: %(count)s. To second somebody, name them too.")
+            paragraphs.append(text % {"count": live.call.seconders})
+        return paragraphs
+
+    def news(self, news: Sequence[News]) -> list[str]:
+        """Return the paragraphs for a member's news."""
+        paragraphs = list[str]()
+        for piece in news:
+            paragraphs += self._describe(piece)
+        return [one_line(paragraph) for paragraph in paragraphs]
+
+    def _describe(self, news: News) -> list[str]:
+        gettext = self.gettext
+        nomination = news.nomination
+        values = {"question": self._live.text(nomination.office), "when": self._deadline}
+        if news.reason:
+            reason = gettext("Reason: %(reason)s") % {"reason": news.reason}
+            if news.proposal is None:
+                text = gettext(
+                    "The election officers have refused your nomination for “%(question)s”."
+                )
+                return [text % values, reason]
+            text = gettext(
+                "You named %(name)s for “%(question)s”. "
+                "The election officers have refused this nomination."
+            )
+            return [text % {**values, "name": news.proposal.written}, reason]
+
+        named = gettext("You are nominated for “%(question)s”.") % values
+        if nomination.is_out:
+            return [named, gettext("You are not standing.")]
+        if nomination.state == "accepted":
+            sentences = [named, gettext("You have accepted.")]
+            advice = gettext("You can change your answer and your statement until %(when)s.")
+            return [*sentences, advice % values] if self._live.is_open else sentences
+        if self._live.is_open:
+            advice = gettext(
+                "Please accept or decline by %(when)s. "
+                "Your name goes on the ballot only if you accept."
+            )
+            return [named, advice % values]
+        return [
+            named,
+            gettext("The deadline has passed. Give your answer to the election officers."),
+        ]
+
+    def notes(self) -> list[str]:
+        """Return the small print."""
+        notes = [
+            self.gettext("This link is only for you. Do not pass it on. It cannot be used to vote.")
+        ]
+        if self._sender.contact:
+            notes.append(
+                self.gettext("Contact: %(contact)s") % {"contact": one_line(self._sender.contact)}
+            )
+        return notes
+
+    def mail(self, news: Sequence[News] = ()) -> Mail:
+        """Return the mail with some news, or else the one that calls for nominations."""
+        gettext = self.gettext
+        if news:
+            subject = gettext("Your nomination: %(title)s")
+            paragraphs = self.news(news)
+            label = gettext("See your nomination")
+        else:
+            subject = gettext("Call for nominations: %(title)s")
+            paragraphs = self.invitation()
+            label = gettext("Nominate a candidate")
+        return compose_note(
+            self._sender,
+            subject % {"title": self.title},
+            self.title,
+            [one_line(self.greeting), *paragraphs],
+            (label, self.link),
+            notes=self.notes(),
+        )

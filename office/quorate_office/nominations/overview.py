@@ -1,0 +1,198 @@
+"""The officer's list of a call: who is nominated, by whom, and what is missing."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from quorate_client import NotFound
+from quorate_counting.questions import Question
+from quorate_office.mail.queue import FAILED, PENDING, Delivery, State
+from quorate_office.nomination_records import Call, Nomination
+from quorate_office.nominations.ballots import Ballot
+from quorate_office.nominations.calls import LiveCall
+from quorate_office.nominations.filling import plan_slate
+from quorate_office.nominations.mailing import MailReport, read_report
+from quorate_office.nominations.notices import address_of, news_by_login
+from quorate_office.nominations.proposals import suggest_members
+from quorate_office.roll.directory import Member
+
+MAX_SUGGESTED_NAMES = 100
+"""Each suggestion searches the member list. Further names get theirs once these are matched."""
+
+
+class Entry(NamedTuple):
+    """A line of the list.
+
+    Attributes:
+        member: the nominee, if they are on the member list now.
+        suggestions: the members whom an unmatched name may mean.
+        needs_letter: whether mail does not reach the nominee.
+        is_listed: whether the ballot has the nominee's name now.
+    """
+
+    nomination: Nomination
+    member: Member | None
+    suggestions: Sequence[Member]
+    needs_letter: bool
+    is_listed: bool
+
+
+@dataclass(frozen=True)
+class OfficeOverview:
+    """One office.
+
+    Attributes:
+        question: None if it was removed.
+        former_text: the wording that members were asked about, if it is no longer the question's.
+        candidates: the names that the ballot has after "Put on the ballot", while it is editable.
+        is_behind: whether "Put on the ballot" would change the question.
+    """
+
+    index: int
+    text: str
+    key: str
+    question: Question | None
+    former_text: str
+    is_editable: bool
+    entries: Sequence[Entry]
+    candidates: Sequence[str]
+    is_uncontested: bool
+    is_behind: bool
+
+
+class MailCounts(NamedTuple):
+    """How far the call has reached the members. `problem` says why sending has paused."""
+
+    sent: int
+    waiting: int
+    letters: int
+    problem: str
+
+
+@dataclass(frozen=True)
+class Overview:
+    """A call with its nominations. `uncalled` has the further questions that could join it."""
+
+    call: Call
+    ballot: Ballot
+    is_open: bool
+    offices: Sequence[OfficeOverview]
+    uncalled: Mapping[str, Question]
+    mail: MailCounts
+    entitled: int
+
+    def find(self, nomination_id: str) -> tuple[OfficeOverview, Entry]:
+        """Return a nomination's line, with its office. Raises NotFound."""
+        for office in self.offices:
+            for entry in office.entries:
+                if entry.nomination.id == nomination_id:
+                    return office, entry
+        raise NotFound("there is no such nomination")
+
+
+def read_overview(live: LiveCall, *, has_mail: bool) -> Overview:
+    """Return the overview. Without `has_mail`, every member needs a letter."""
+    nominations = live.nominations()
+    report = read_report(live)
+    unmatched = [nomination for nomination in nominations if nomination.state == "unmatched"]
+    suggestions = {
+        nomination.id: suggest_members(live.directory, nomination.name)
+        for nomination in [other for other in unmatched if not other.reason][:MAX_SUGGESTED_NAMES]
+    }
+    entries = list[Entry]()
+    for nomination in nominations:
+        member = live.directory.get(nomination.login)
+        question = live.question(nomination.office)
+        listed_name = nomination.ballot_name or nomination.name
+        entry = Entry(
+            nomination,
+            member,
+            suggestions.get(nomination.id, ()),
+            needs_letter=member is not None and _needs_letter(member, report, has_mail=has_mail),
+            is_listed=question is not None and listed_name in question.choices,
+        )
+        entries.append(entry)
+
+    positions = {key: position for position, key in enumerate(live.ballot.questions)}
+    offices = [_office(live, index, entries) for index in range(len(live.call.offices))]
+    offices.sort(key=lambda office: positions.get(office.key, len(positions)))
+    entitled = live.entitled()
+    return Overview(
+        call=live.call,
+        ballot=live.ballot,
+        is_open=live.is_open,
+        offices=offices,
+        uncalled={
+            key: question
+            for key, question in live.ballot.questions.items()
+            if key in live.ballot.editable and key not in live.keys.values()
+        },
+        mail=_count_mail(live, entitled, report, has_mail=has_mail),
+        entitled=len(entitled),
+    )
+
+
+def _office(live: LiveCall, index: int, entries: Sequence[Entry]) -> OfficeOverview:
+    own = [entry for entry in entries if entry.nomination.office == index]
+    own.sort(key=lambda entry: entry.nomination.is_out)
+    nominations = [entry.nomination for entry in own]
+    question = live.question(index)
+    called_text = live.call.offices[index].text
+    slate = plan_slate(live, index, nominations) if index in live.editable_offices else None
+    is_behind = slate is not None and any(
+        nomination.differs_from(live.call, slate.question.choices) for nomination in nominations
+    )
+    return OfficeOverview(
+        index=index,
+        text=live.text(index),
+        key=live.keys.get(index, ""),
+        question=question,
+        former_text=called_text if question and question.text != called_text else "",
+        is_editable=slate is not None,
+        entries=own,
+        candidates=slate.names if slate else (),
+        is_uncontested=slate is not None and slate.is_uncontested,
+        is_behind=is_behind,
+    )
+
+
+def _has_failed(member: Member, delivery: Delivery | None) -> bool:
+    return delivery is not None and delivery.address == member.email and delivery.state in FAILED
+
+
+def _needs_letter(member: Member, report: MailReport, *, has_mail: bool) -> bool:
+    if not has_mail or not address_of(member):
+        return True
+    deliveries = (report.invitations.get(member.login_id), report.news.get(member.login_id))
+    return any(_has_failed(member, delivery) for delivery in deliveries)
+
+
+def _count_mail(
+    live: LiveCall, entitled: Sequence[Member], report: MailReport, *, has_mail: bool
+) -> MailCounts:
+    waiting = sum(delivery.state in PENDING for delivery in report.news.values())
+    for member in entitled if live.is_open else ():
+        delivery = report.invitations.get(member.login_id)
+        is_pending = delivery is None or delivery.state in PENDING
+        if is_pending and not _needs_letter(member, report, has_mail=has_mail):
+            waiting += 1
+    sent = sum(delivery.state == State.SENT for delivery in report.invitations.values())
+    letters = _letter_readers(live, entitled, report, has_mail=has_mail)
+    return MailCounts(sent, waiting, len(letters), report.problem if waiting else "")
+
+
+def letter_readers(live: LiveCall, *, has_mail: bool) -> list[Member]:
+    """Return the members whom mail does not reach, and who can nominate or have news."""
+    return _letter_readers(live, live.entitled(), read_report(live), has_mail=has_mail)
+
+
+def _letter_readers(
+    live: LiveCall, entitled: Sequence[Member], report: MailReport, *, has_mail: bool
+) -> list[Member]:
+    members = {member.login_id: member for member in entitled} if live.is_open else {}
+    for login in news_by_login(live):
+        if member := live.directory.get(login):
+            members[login] = member
+    return [
+        member for member in members.values() if _needs_letter(member, report, has_mail=has_mail)
+    ]

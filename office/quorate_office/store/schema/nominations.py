@@ -1,0 +1,66 @@
+"""The tables of nominations. `nomination_records` explains their columns."""
+
+from quorate_office.store.schema.table import Holds, Table
+
+CALLS = Table(
+    "nomination_calls",
+    Holds.SECRET | Holds.PERSONAL,  # a question may name somebody
+    """
+    CREATE TABLE nomination_calls (
+        id TEXT PRIMARY KEY, kind TEXT NOT NULL, source TEXT NOT NULL, election TEXT NOT NULL,
+        secret BLOB NOT NULL, deadline_us INTEGER NOT NULL, seconders INTEGER NOT NULL,
+        offices TEXT NOT NULL  -- JSON
+    );
+    """,
+    key=("id",),
+)
+NOMINATIONS = Table(
+    "nominations",
+    Holds.PERSONAL,
+    """
+    CREATE TABLE nominations (
+        call TEXT NOT NULL REFERENCES nomination_calls ON DELETE CASCADE,
+        id TEXT PRIMARY KEY, office INTEGER NOT NULL, login TEXT NOT NULL, name TEXT NOT NULL,
+        state TEXT NOT NULL, changed_us INTEGER NOT NULL, answered_us INTEGER NOT NULL,
+        is_on_paper INTEGER NOT NULL, statement TEXT NOT NULL, photo TEXT NOT NULL,
+        reason TEXT NOT NULL, ballot_name TEXT NOT NULL, ballot_digest TEXT NOT NULL,
+        is_added INTEGER NOT NULL
+    );
+    CREATE INDEX nominations_call ON nominations (call);
+    """,
+    person="login",
+    free_text=("name", "statement", "reason"),
+    key=("id",),
+    parent="nomination_calls",
+)
+PROPOSALS = Table(
+    "nomination_proposals",
+    Holds.PERSONAL,
+    """
+    CREATE TABLE nomination_proposals (
+        nomination TEXT NOT NULL REFERENCES nominations ON DELETE CASCADE,
+        login TEXT NOT NULL, written TEXT NOT NULL, name TEXT NOT NULL, at_us INTEGER NOT NULL,
+        is_on_paper INTEGER NOT NULL, reason TEXT NOT NULL,
+        PRIMARY KEY (nomination, login, written)
+    );
+    """,
+    person="login",
+    free_text=("written", "reason"),
+    key=("nomination", "login", "written"),
+    parent="nominations",
+)
+PHOTOS = Table(
+    "nomination_photos",
+    Holds.PERSONAL,
+    """
+    CREATE TABLE nomination_photos (  -- apart, so that a change of a nomination is a small record
+        nomination TEXT PRIMARY KEY REFERENCES nominations ON DELETE CASCADE,
+        login TEXT NOT NULL, content BLOB NOT NULL
+    );
+    """,
+    person="login",
+    key=("nomination",),
+    parent="nominations",
+)
+
+TABLES = (CALLS, NOMINATIONS, PROPOSALS, PHOTOS)
