@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from typing import Self
 
 from quorate_proto.v1 import election_pb2 as pb
-from quorate_proto.v1.election_pb2 import Election
+from quorate_proto.v1.election_pb2 import Election, MyElection
 from quorate_record.election_sets import SetTerms
 
 _STATES = (
@@ -58,6 +58,63 @@ class ElectionSet:
         return merge_parts(self.name, self.terms, self.parts)
 
 
+@dataclass(frozen=True, slots=True)
+class MyBallots:
+    """A member's ballots in a set, and how far they have come.
+
+    Attributes:
+        name: the set's.
+        title: the set's.
+        ballots: in their order, without annulled ones.
+    """
+
+    name: str
+    title: str
+    ballots: Sequence[MyElection]
+
+    @classmethod
+    def of(cls, mine: MyElection) -> Self | None:
+        """Return those of a listed election's set. None if it has no set, or none stands."""
+        if not mine.set_ballots:
+            return None
+        return cls(mine.election.part_of, mine.set_title, tuple(mine.set_ballots))
+
+    def position(self, name: str) -> int:
+        """Return which of the member's ballots this part is, from 1. An annulled one has 0."""
+        names = [ballot.election.name for ballot in self.ballots]
+        return names.index(name) + 1 if name in names else 0
+
+    @property
+    def cast_count(self) -> int:
+        """How many are cast online, with any of the member's codes."""
+        return sum(ballot.voted for ballot in self.ballots)
+
+    @property
+    def are_all_cast(self) -> bool:
+        """Whether every ballot is cast online."""
+        return self.cast_count == len(self.ballots)
+
+    @property
+    def left(self) -> list[MyElection]:
+        """The ballots that are open, and that the member has yet to cast online."""
+        return [
+            ballot
+            for ballot in self.ballots
+            if ballot.election.state == pb.ELECTION_STATE_OPEN
+            and not (ballot.voted or ballot.on_paper)
+        ]
+
+    @property
+    def due(self) -> list[MyElection]:
+        """Those of `left` that this code can cast."""
+        return [ballot for ballot in self.left if not ballot.needs_other_code]
+
+
+def leading_part(parts: Sequence[Election]) -> Election:
+    """Return the part whose state and times are those of the whole set."""
+    return min(parts, key=lambda part: _STATES.index(part.state))
+
+
 def merge_parts(name: str, terms: SetTerms, parts: Sequence[Election]) -> Election:
     """Return what the parts of a set have in common. Its hash stands for a definition's."""
     whole = Election(name=name, part_of=name, title=terms.title, state=pb.ELECTION_STATE_ANNOUNCED)
@@ -68,7 +125,7 @@ def merge_parts(name: str, terms: SetTerms, parts: Sequence[Election]) -> Electi
     if not parts:
         return whole
 
-    leading = min(parts, key=lambda part: _STATES.index(part.state))
+    leading = leading_part(parts)
     whole.state = leading.state
     whole.annulled_because = leading.annulled_because
     whole.groups.extend(sorted({group for part in parts for group in part.groups}))

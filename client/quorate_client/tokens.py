@@ -10,7 +10,7 @@ contributes only 32 bytes, so a signature given to a false server is useless els
 import os
 import time
 from collections.abc import Awaitable, Callable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import NamedTuple, Self, TypeVar
 
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
@@ -21,7 +21,7 @@ from quorate_client.keys import load_private_keys
 from quorate_client.transport.call import Call
 from quorate_client.transport.routes import Route
 from quorate_client.validation import path, private_key, text
-from quorate_proto.signing.codes import derive_seeds, normalize_name, read_code
+from quorate_proto.signing.codes import derive_part_code, derive_seeds, normalize_name, read_code
 from quorate_proto.signing.login import login_message
 from quorate_proto.v1.auth_pb2 import (
     AuthenticateRequest,
@@ -29,6 +29,7 @@ from quorate_proto.v1.auth_pb2 import (
     GetChallengeResponse,
 )
 from quorate_proto.v1.auth_pb2_grpc import AuthServiceStub
+from quorate_record.election_sets import Part, SetTerms
 
 RENEW_BEFORE_END_S = 300.0  # a cached token is not used if it expires sooner than this
 
@@ -39,7 +40,8 @@ class VoterKey:
 
     `key` logs in. `ballot_key` signs sealed ballots; only voters on the signed roll have one.
     `display_name` is set if the voter was found by their code. `electorate` is set if that code is
-    for one election or meeting.
+    for one election or meeting. A code for a set of elections has other keys in each part:
+    `election_set` then has them all, and the client picks the right ones.
     """
 
     name: str
@@ -47,6 +49,7 @@ class VoterKey:
     ballot_key: Ed25519PrivateKey | None = None
     display_name: str = field(default="", compare=False, kw_only=True)
     electorate: bytes = field(default=b"", kw_only=True)
+    election_set: "SetKeys | None" = field(default=None, compare=False, kw_only=True)
 
     def __post_init__(self) -> None:
         """Raise TypeError for a name or key of the wrong type."""
@@ -70,6 +73,15 @@ class VoterKey:
         ballot_key = Ed25519PrivateKey.from_private_bytes(ballot_seed)
         return cls(normalize_name(name), login_key, ballot_key)
 
+    def for_election(self, election: str | bytes) -> "VoterKey":
+        """Return the keys for the election with this name or hash. They differ only in a set."""
+        if self.election_set is None:
+            return self
+        for part, key in self.election_set.keys.items():
+            if election in {part.name, part.definition_hash}:
+                return key
+        return self
+
     @property
     def public_bytes(self) -> bytes:
         """The raw 32-byte public key."""
@@ -83,9 +95,45 @@ class VoterKey:
         return self.public_bytes, self.ballot_key.public_key().public_bytes_raw()
 
 
+class SetKeys(NamedTuple):
+    """What one code opens in a set of elections.
+
+    `keys` has the parts in which the code works, in the order of the voter's ballots. `terms` are
+    a node's word until their hash is compared with the fingerprint on the invitation.
+    """
+
+    name: str
+    terms: SetTerms
+    keys: Mapping[Part, VoterKey]
+
+
+def keys_of_code(code: str, lookup: GetChallengeResponse) -> VoterKey:
+    """Return the keys of a code whose lookup has found its voter. Raises ValueError."""
+
+    def derive(own_code: str, electorate: bytes) -> VoterKey:
+        key = VoterKey.from_code(lookup.voter_name, own_code, lookup.cluster)
+        return replace(key, display_name=lookup.display_name, electorate=electorate)
+
+    def derive_in_part(electorate: bytes) -> VoterKey:
+        return derive(derive_part_code(code, electorate), electorate)
+
+    if not lookup.HasField("my_set"):
+        return derive(code, lookup.electorate)
+    terms = SetTerms.read(lookup.my_set.terms)
+    parts = [part for part in terms.parts if part.electorate_id in lookup.my_set.electorates]
+    keys = {part: derive_in_part(part.electorate_id) for part in parts}
+    set_keys = SetKeys(lookup.my_set.name, terms, keys)
+    return replace(derive_in_part(lookup.electorate), election_set=set_keys)
+
+
 # A voter's key, which logs in when needed, or a token from an earlier login.
 Credential = VoterKey | bytes
 T = TypeVar("T")
+
+
+def credential_for(by: Credential, election: str | bytes) -> Credential:
+    """Like `VoterKey.for_election`. A token stays as it is."""
+    return by.for_election(election) if isinstance(by, VoterKey) else by
 
 
 class _CachedToken(NamedTuple):

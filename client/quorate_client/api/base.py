@@ -26,7 +26,7 @@ from quorate_client.fork import check_not_forked, has_broken_grpc
 from quorate_client.models import CastBallotOutcome, Outcome, parse_outcome
 from quorate_client.profile import OFFICER_ROLES, Profile
 from quorate_client.read_tokens import given_read_token
-from quorate_client.tokens import Credential, TokenCache, VoterKey
+from quorate_client.tokens import Credential, TokenCache, VoterKey, credential_for
 from quorate_client.transport.call import Call, Method
 from quorate_client.transport.routes import Route, Routes
 from quorate_client.validation import new_request_id
@@ -302,7 +302,7 @@ class ClientBase:
             request.key = by.public_key().public_bytes_raw()
             request.signature = by.sign(read_request_message(name, e))
         elif by is not None:
-            request.token = await self._get_token(call, by)
+            request.token = await self._get_token(call, credential_for(by, name or e))
         response = await call.run(
             self._route_for(as_officer=by is None),
             lambda channel: AuthServiceStub(channel).GetReadToken,

@@ -8,7 +8,7 @@ from quorate_client import validation
 from quorate_client.api.base import ClientBase, Listing
 from quorate_client.errors import LocalError, NotFound
 from quorate_client.models import ElectionDetails, GetResultsOutcome, Results
-from quorate_client.tokens import Credential
+from quorate_client.tokens import Credential, VoterKey
 from quorate_client.transport.streams import watch
 from quorate_counting.definition import Definition, DefinitionError
 from quorate_proto.signing.encoding import from_json
@@ -212,12 +212,22 @@ class ElectionsApi(ClientBase):
         """Return the elections for the voter's group, and whether the voter has voted in each.
 
         `include_deleted` adds those that have a `delete_time`. Their `voted` means nothing.
+        The keys of a set's code list the ballots that it opens, in their order.
         """
         page_size = validation.page_size(page_size)
 
         async def fetch(page_token: str) -> tuple[Sequence[MyElection], str]:
+            if not isinstance(by, VoterKey) or by.election_set is None:
+                return await fetch_as(by, page_token)
+            ballots = list[MyElection]()
+            for key in by.election_set.keys.values():
+                listed, _ = await fetch_as(key, "")  # each key has one election
+                ballots += listed
+            return ballots, ""
+
+        async def fetch_as(login: Credential, page_token: str) -> tuple[Sequence[MyElection], str]:
             page = await self._query_as(
-                by,
+                login,
                 self._new_call(),
                 lambda channel: ElectionServiceStub(channel).ListMyElections,
                 election_pb2.ListMyElectionsRequest(

@@ -11,7 +11,6 @@ entry by a hash of that code, its lookup key. They may replace their own keys.
 import asyncio
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
-from dataclasses import replace
 from itertools import islice
 from typing import NamedTuple
 
@@ -22,7 +21,7 @@ from quorate_client.errors import NotDone, Unauthenticated, Unsupported
 from quorate_client.keys import OfficerKey, load_officer_key
 from quorate_client.models import PutRollBatchOutcome, ReplaceMyKeysOutcome, parse_outcome
 from quorate_client.profile import OFFICER_ROLES
-from quorate_client.tokens import Credential, VoterKey, look_up_code
+from quorate_client.tokens import Credential, VoterKey, credential_for, keys_of_code, look_up_code
 from quorate_common.data_format import NEEDS_FORMAT_6, DataFormat
 from quorate_proto.signing.codes import derive_lookup, normalize_name, read_code
 from quorate_proto.signing.confusables import code_spellings, spellings
@@ -237,7 +236,8 @@ class RollApi(ClientBase):
         `voter` is needed only if the cluster cannot find the code, as with letters from before
         version 0.3. If given, it must resemble the voter's name; a login finds the roll's spelling.
         Raises ValueError for a malformed code, without quoting it, and Unauthenticated for an
-        unknown code without a name.
+        unknown code without a name. The keys of a set's code serve in all of the voter's ballots,
+        which `list_my_elections` returns.
         """
         name = normalize_name(validation.text(voter, "voter"))
         parsed_code = read_code(validation.text(code, "code"))  # fail before any request is sent
@@ -251,8 +251,7 @@ class RollApi(ClientBase):
     ) -> VoterKey:
         """Return the keys of a code, given the response to its lookup."""
         if lookup.voter_name:
-            key = VoterKey.from_code(lookup.voter_name, code, lookup.cluster)
-            return replace(key, display_name=lookup.display_name, electorate=lookup.electorate)
+            return keys_of_code(code, lookup)
         if not name:
             raise Unauthenticated(
                 "this code was not found: it may have been replaced, or be from an older letter, "
@@ -277,7 +276,7 @@ class RollApi(ClientBase):
         If the `election` has an electorate, the entry is from there. Otherwise it is from the roll.
         """
         call = self._new_call()
-        token = await self._get_token(call, by)
+        token = await self._get_token(call, credential_for(by, election))
         return await call.run(
             self._routes.clients(),
             lambda channel: AuthServiceStub(channel).GetMyEntry,

@@ -8,7 +8,7 @@ import asyncio
 import json
 from collections.abc import Callable, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from typing import NamedTuple
 
@@ -38,7 +38,13 @@ from quorate_client.models import (
     Results,
     Vote,
 )
-from quorate_client.tokens import Credential, VoterKey, look_up_code, redeem_challenge
+from quorate_client.tokens import (
+    Credential,
+    VoterKey,
+    credential_for,
+    look_up_code,
+    redeem_challenge,
+)
 from quorate_client.transport.call import Call
 from quorate_client.transport.streams import Items, exchange
 from quorate_client.validation import new_request_id
@@ -160,7 +166,7 @@ class VotingApi(ElectionsApi, AdminApi):
         """Send a ballot with failover, and return its result. Raises Unknown if that may change."""
         request.knows_deletion = True  # this client understands the outcome ELECTION_DELETED
         outcome, response = await self._send_as(
-            by,
+            credential_for(by, request.election_name),
             call,
             lambda channel: BallotServiceStub(channel).CastBallot,
             request,
@@ -328,6 +334,9 @@ class VotingApi(ElectionsApi, AdminApi):
         """
         self._check_open()
         on_result = on_result or told
+        ballots = [
+            replace(ballot, by=credential_for(ballot.by, ballot.election)) for ballot in ballots
+        ]
         requests = [_build_request(ballot) for ballot in ballots]
         results = list[CastBallot]()
         for batch_start in range(0, len(ballots), MAX_BATCH_BALLOTS):

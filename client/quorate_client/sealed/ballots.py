@@ -97,6 +97,7 @@ class SealedVotingApi(RollApi):
         path = validation.path(file, "file")
         election.check()
         definition = election.definition
+        by = by.for_election(definition.e)
         entry = await self.get_my_entry(by=by, election=definition.title)
         verify_election.check_ballot_key(entry, by)
         private_key = cast("Ed25519PrivateKey", by.ballot_key)  # the check has refused None

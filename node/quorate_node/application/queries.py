@@ -58,7 +58,7 @@ from quorate_node.sealed.record.documents import Losses
 from quorate_node.sealed.record.progress import ElectionProgress
 from quorate_node.sealed.record.record_store import RecordStore
 from quorate_proto.internal.command_pb2 import KeptResult
-from quorate_proto.signing.electorate import GUEST
+from quorate_proto.signing.electorate import GUEST, OWN_KEYS
 from quorate_proto.signing.encoding import from_base64, to_json
 from quorate_proto.v1 import record_pb2 as pb
 from quorate_record.anonymity import is_rare_weight
@@ -76,10 +76,12 @@ from quorate_replication.state.commands.all_voted import have_all_voted
 from quorate_replication.state.commands.corrections import Summary, corrections_of
 from quorate_replication.state.commands.decisions import withdrawn_from
 from quorate_replication.state.commands.deletion import check_deletion, expire_us, finish_us
+from quorate_replication.state.commands.election_sets import announced_parts
 from quorate_replication.state.commands.electorates import elections_of
 from quorate_replication.state.commands.erasure import has_erased_ballot
 from quorate_replication.state.commands.sealed_ballots import may_vote
 from quorate_replication.state.election import Election, Restore, holds
+from quorate_replication.state.election_sets import ElectionSet
 from quorate_replication.state.paper import PaperTotals
 from quorate_replication.state.roll.voters import Voter, is_listed
 
@@ -285,6 +287,9 @@ class VotersElection(NamedTuple):
     """Whether an officer has marked the voter for a paper ballot."""
     has_common_weight: bool = False
     """Whether the election counts by weight, and the voter's weight is not rare in it."""
+    set_title: str = ""
+    set_ballots: Sequence["VotersElection"] = ()
+    """The voter's parts of this election's set, as election.proto describes them."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -425,8 +430,39 @@ def list_mine(state: Elections, bearer: Bearer, after: str, size: int) -> Page[V
             on_paper=on_paper,
             has_common_weight=_has_common_weight(state, view, election, entry or voter),
         )
+        if (election_set := state.sets.of_electorate(election.electorate_id)) is not None:
+            ballots = () if entry is None else _set_ballots(state, election_set, entry)
+            title = election_set.terms.title
+            my_election = my_election._replace(set_title=title, set_ballots=ballots)
         my_elections.append(my_election)
     return Page(my_elections, page.next_after)
+
+
+def _set_ballots(
+    state: Elections, election_set: ElectionSet, login_entry: Voter
+) -> list[VotersElection]:
+    """Return the ballots of the member who has logged in with this entry of one part."""
+    ballots = list[VotersElection]()
+    for election in announced_parts(state, election_set):
+        entry = state.roll_of(election.electorate_id).roll.get(login_entry.name)
+        if entry is None:
+            continue
+        view = view_of(state, election)
+        is_blocked = not entry.code_lookup and entry.group != OWN_KEYS
+        if is_blocked or view.annulled_because:
+            continue
+        on_paper = entry.number in election.marks
+        ballot = VotersElection(
+            view,
+            voted=entry.name in election.participation and not on_paper,
+            excluded=False,
+            read_token=state.access(election.name).read_token,
+            entry=None,
+            needs_other_code=entry.code_lookup != login_entry.code_lookup,
+            on_paper=on_paper,
+        )
+        ballots.append(ballot)
+    return ballots
 
 
 def _has_common_weight(

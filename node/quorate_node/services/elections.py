@@ -190,6 +190,8 @@ def _my_election_message(listed: VotersElection) -> pb.MyElection:
         needs_other_code=listed.needs_other_code,
         on_paper=listed.on_paper,
         has_common_weight=listed.has_common_weight,
+        set_title=listed.set_title,
+        set_ballots=[_my_election_message(ballot) for ballot in listed.set_ballots],
     )
     if (entry := listed.entry) is not None:
         message.number = entry.number

@@ -1329,6 +1329,8 @@ class MyElection(_message.Message):
     NEEDS_OTHER_CODE_FIELD_NUMBER: _builtins.int
     ON_PAPER_FIELD_NUMBER: _builtins.int
     HAS_COMMON_WEIGHT_FIELD_NUMBER: _builtins.int
+    SET_TITLE_FIELD_NUMBER: _builtins.int
+    SET_BALLOTS_FIELD_NUMBER: _builtins.int
     voted: _builtins.bool
     excluded: _builtins.bool
     """The election refuses the voter's ballot despite their group: they are not in its electorate, or were not on the
@@ -1346,8 +1348,16 @@ class MyElection(_message.Message):
     """an officer has marked the voter for a paper ballot. `voted` is then false"""
     has_common_weight: _builtins.bool
     """The election counts by weight, and enough other voters have this voter's weight to hide their vote in its totals."""
+    set_title: _builtins.str
+    """if the election is `part_of` a set"""
     @_builtins.property
     def election(self) -> Global___Election: ...
+    @_builtins.property
+    def set_ballots(self) -> _containers.RepeatedCompositeFieldContainer[Global___MyElection]:
+        """If this login can vote in a part of a set: the voter's parts in order, without annulled ones and without their
+        entries. Here `voted` and `on_paper` also hold where the voter has another code.
+        """
+
     def __init__(
         self,
         *,
@@ -1361,10 +1371,12 @@ class MyElection(_message.Message):
         needs_other_code: _builtins.bool = ...,
         on_paper: _builtins.bool = ...,
         has_common_weight: _builtins.bool = ...,
+        set_title: _builtins.str = ...,
+        set_ballots: _abc.Iterable[Global___MyElection] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["election", b"election"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["ballot_key", b"ballot_key", "election", b"election", "excluded", b"excluded", "has_common_weight", b"has_common_weight", "needs_other_code", b"needs_other_code", "number", b"number", "on_paper", b"on_paper", "read_token", b"read_token", "voted", b"voted", "weight", b"weight"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["ballot_key", b"ballot_key", "election", b"election", "excluded", b"excluded", "has_common_weight", b"has_common_weight", "needs_other_code", b"needs_other_code", "number", b"number", "on_paper", b"on_paper", "read_token", b"read_token", "set_ballots", b"set_ballots", "set_title", b"set_title", "voted", b"voted", "weight", b"weight"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

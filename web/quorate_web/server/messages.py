@@ -21,6 +21,14 @@ VOTED = (
     lazy("You have voted"),
     lazy("You can vote only once. Nobody can change your ballot, not even you."),
 )
+CODE_REPLACED = (
+    lazy("You still have a ballot to cast"),
+    lazy(
+        "Your code was replaced. To go on, use the link or the code in your newest e-mail or "
+        "letter."
+    ),
+)
+EARLIER_BALLOT = lazy("You go on after a ballot that was cast earlier.")
 NOTED_ON_PAPER = lazy("An officer has noted that you voted on paper.")
 IN_YOUR_NAME = lazy("A ballot was cast in your name.")
 _NOT_FROM_HERE = lazy(

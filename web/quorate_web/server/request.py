@@ -49,6 +49,7 @@ from quorate_web.server.session import (
     Session,
     decode_others,
     decode_session,
+    encode_logins,
     encode_others,
     encode_session,
     encode_value,
@@ -87,7 +88,7 @@ class Site:
 
 log = logging.getLogger(__name__)
 
-_SECRET_FIELDS = {"also", "challenge", "code", "link", "lookup", "session", "signature"}
+_SECRET_FIELDS = {"also", "challenge", "code", "link", "logins", "lookup", "session", "signature"}
 """The fields that a page never repeats when it offers to send its form in another language."""
 _PAGES_WITH_STYLES = {"login.html", "ballot.html", "review.html", "receipt.html"}
 _PAGES_WITH_LOGIN = {"ballot.html", "review.html"}
@@ -164,9 +165,11 @@ class RequestContext:
         self.session = self._cookie_session
         """The login with which this request acts. `choose_login` and views may replace it."""
         self.signed_in: dict[str, Session] = {}
-        """After a sign-in, the member's logins by the `short_tag` of each election (rule 8)."""
+        """The logins of a sign-in or of a set, by the `short_tag` of each election (rule 8)."""
         if self.session:
             self.signed_in = self.cookies.get_sign_in_logins(cookies, self.session)
+        self.unfinished_set = ""
+        """A set in which the voter may have further ballots. A message then leads on to those."""
         self.handover = Handover(self.cookies, cookies)
         self.reader = Reader(
             self.cookies.get_personal(cookies, READ_COOKIE),
@@ -265,8 +268,10 @@ class RequestContext:
     ) -> Response:
         voter = session or self.session
         layout = self._layout_variables(voter)
-        if voter and template in _PAGES_WITH_LOGIN and self.site.settings.moves_logins:
+        leads_to_ballot = template in _PAGES_WITH_LOGIN or variables.get("following")
+        if voter and leads_to_ballot and self.site.settings.moves_logins:
             layout["movable_login"] = encode_value(encode_session(voter))
+            layout["further_logins"] = encode_logins(self.signed_in)
         renderer = self.site.renderer
         # A script shows this ballot inside the login page, whose styles stay.
         is_inside_login = self.prefers_page and template == "ballot.html"
@@ -298,6 +303,7 @@ class RequestContext:
             "posted": posted,
             "session": voter,
             "shown": self.handover.now_ms,
+            "unfinished_set": self.unfinished_set,
         }
 
     def html_response(self, page: str, status: int) -> Response:

@@ -25,6 +25,7 @@ Rule 7. Where servers have names below the site's, a ballot's pages give the log
 Rule 8. A member who has *signed in*, with an account in place of a code, has a token for each of
         their elections, in a cookie `all-…` of their own. A request uses the token of the election
         that it names. The cookie ends with their login, also when they log in again with a code.
+        The code of a set of elections gives such tokens too: one for each of the member's ballots.
 
 Forms without these fields are accepted: programs and older web servers send them.
 """
@@ -68,6 +69,7 @@ STORAGE_COOKIE = "storage"
 """It has the key under which the browser's storage keeps the voter's code."""
 MAX_USED_FORMS = 50
 _TIME_MS = re.compile(r"[0-9]{1,15}")
+_SHORT_TAG = re.compile(r"[0-9a-f]+")
 _ENCODER = json.JSONEncoder(separators=(",", ":"))
 _STORAGE_KEY = re.compile(r"[A-Za-z0-9_-]{42}[AEIMQUYcgkosw048]")  # 32 bytes in base64url
 
@@ -162,34 +164,17 @@ class Cookies:
     def set_sign_in_logins(
         self, response: Response, session: Session, logins: Mapping[str, Session]
     ) -> None:
-        """Keep a member's logins by election (rule 8): the first ones, as many as fit.
-
-        Each entry is `TAG.ELECTORATE.TOKEN`, and `~` separates them.
-        """
-        entries = "".join(
-            f"{short_tag(election)}.{to_base64(login.electorate)}.{to_base64(login.token)}~"
-            for election, login in logins.items()
-        )
-        whole_entries, _, _ = entries[:_MAX_ALL_CHARS].rpartition("~")
+        """Keep a member's logins of rule 8, by the `short_tag` of each election."""
         expires = format_datetime(session.ends, usegmt=True)
-        self._set(response, _all_cookie(session), f"{whole_entries}; expires={expires}; HttpOnly")
+        content = f"{encode_logins(logins)}; expires={expires}; HttpOnly"
+        self._set(response, _all_cookie(session), content)
 
     def get_sign_in_logins(
         self, cookies: Mapping[str, str], session: Session
     ) -> dict[str, Session]:
         """Return this voter's logins of rule 8, by the `short_tag` of each election."""
         value = cookies.get(self._prefix + _all_cookie(session))
-        if not value:
-            return {}
-        logins = dict[str, Session]()
-        for entry in value.split("~")[:MAX_BALLOTS]:
-            with suppress(ValueError):  # A malformed entry is skipped.
-                tag, electorate, token = entry.split(".")
-                login = replace(
-                    session, token=from_base64(token), electorate=from_base64(electorate)
-                )
-                logins[tag] = session if login.electorate == session.electorate else login
-        return logins
+        return decode_logins(value, session) if value else {}
 
     def delete_sign_in_logins(
         self, response: Response, cookies: Mapping[str, str], staying: Sequence[Session] = ()
@@ -213,6 +198,31 @@ class Cookies:
 
 def _all_cookie(session: Session) -> str:
     return _ALL_COOKIE + short_tag(session.voter)
+
+
+def encode_logins(logins: Mapping[str, Session]) -> str:
+    """Return the first logins of rule 8, as many as fit a cookie.
+
+    Each entry is `TAG.ELECTORATE.TOKEN`, and `~` separates them.
+    """
+    entries = "".join(
+        f"{tag}.{to_base64(login.electorate)}.{to_base64(login.token)}~"
+        for tag, login in logins.items()
+    )
+    whole_entries, _, _ = entries[:_MAX_ALL_CHARS].rpartition("~")
+    return whole_entries
+
+
+def decode_logins(encoded: str, session: Session) -> dict[str, Session]:
+    """Return the logins that `encode_logins` wrote for this session's voter."""
+    logins = dict[str, Session]()
+    for entry in encoded.split("~")[:MAX_BALLOTS]:
+        with suppress(ValueError):  # A malformed entry is skipped.
+            tag, electorate, token = entry.split(".")
+            login = replace(session, token=from_base64(token), electorate=from_base64(electorate))
+            if _SHORT_TAG.fullmatch(tag):  # `/resume` puts it into a header
+                logins[tag] = session if login.electorate == session.electorate else login
+    return logins
 
 
 def decode_session(value: object) -> Session | None:

@@ -5,7 +5,7 @@ import { inTurn } from "/booth/api/server_order.js";
 import { createSigner } from "/booth/crypto/ed25519.js";
 import { CodedError } from "/booth/errors.js";
 import { fromBase64, toBase64 } from "/booth/formats/bytes.js";
-import { codeSpellings, deriveLookup, deriveVoterKeys, readCode } from "/booth/voter/codes.js";
+import { codeSpellings, deriveLogin, deriveLookup, readCode } from "/booth/voter/codes.js";
 import { loginMessage } from "/booth/voter/login_message.js";
 import { boothLogins, forgetBoothLogins, forgetLogins, isAdding, newStorageKey, otherTabs, rememberCode } from "/booth/voter/remembered_code.js";
 import { invitationsOf, signForAll } from "/booth/voter/sign_in.js";
@@ -125,10 +125,18 @@ async function sign(server, typed, code, challenge = null) {
   if (given.removed) throw new Removed(toBase64(await deriveLookup(code)));
   const name = given.name ?? typed;
   if (!name) throw new Failure(answer, "nameless");
-  const keys = await deriveVoterKeys(code, fromBase64(given.cluster), name);
+  const { keys } = await deriveLogin(code, given, name);
   const authority = given.authority ? fromBase64(given.authority) : null;
   const message = loginMessage(authority, name, fromBase64(given.challenge));
-  return { ...given, name, signature: toBase64(await keys.login.sign(message)), ...(await signForAll(name, given.cluster, message)) };
+  const also = await signForAll({ name, code, found: given }, message, (other) => lookUp(server, other));
+  const { set: _set, ...fields } = given;
+  return { ...fields, name, signature: toBase64(await keys.login.sign(message)), ...also };
+}
+
+/** Return what a server knows of a code, or null. */
+async function lookUp(server, code) {
+  const answer = await post(server, "/challenge", await lookupFields("", code));
+  return answer?.ok ? answer.json().catch(() => null) : null;
 }
 
 /** Open the page that the voter came for. A ballot that was filled in before goes along. */

@@ -96,9 +96,9 @@ export function moveTo(server) {
 /** Move to a server with this page's login, if it has one to hand over: see session.py. */
 export async function moveLoginTo(server) {
   moveTo(server);
-  const { session, owner, shown } = site;
+  const { session, logins, owner, shown } = site;
   if (!session || server === location.origin || hasChangedHands()) return;
-  const body = new URLSearchParams({ session, owner, shown });
+  const body = new URLSearchParams({ session, ...(logins && { logins }), owner, shown });
   await request(server, "/resume", { method: "POST", body, credentials: "include" }, LONG_MS);
 }
 

@@ -9,7 +9,7 @@ import { digest, tag } from "../crypto/encoding.js";
 import { LibraryMissing } from "../crypto/tweetnacl.js";
 import { concat, equal, fromBase64, toBase64, toHex, utf8 } from "../formats/bytes.js";
 import { readFingerprint } from "../formats/definition.js";
-import { codeSpellings, deriveLookup, deriveVoterKeys, readCode } from "../voter/codes.js";
+import { codeSpellings, deriveLogin, deriveLookup, readCode } from "../voter/codes.js";
 import { loginMessage } from "../voter/login_message.js";
 import { newStorageKey, rememberCode } from "../voter/remembered_code.js";
 import { invitationsOf, signForAll } from "../voter/sign_in.js";
@@ -30,16 +30,23 @@ import { postForm, startPlainLogin, withFailover } from "./http.js";
  *
  * @typedef {{e: string, excluded?: boolean, name: string, title: string, voted: boolean, read_token?: string,
  *   signed?: {announcement: string, definition: string},
- *   needs_other_code?: boolean, on_paper?: boolean, entry?: {key: string, number: number, weight: number} | null}} Listed
+ *   needs_other_code?: boolean, on_paper?: boolean, entry?: {key: string, number: number, weight: number} | null,
+ *   set?: {title: string, ballots: SetBallot[]}, login?: {code: string, keys: Voter["keys"]}}} Listed
+ */
+
+/**
+ * One of a member's ballots in a set of elections. Each `Listed` part has them all, and its own `login`.
+ *
+ * @typedef {{e: string, title: string, is_open: boolean, voted: boolean, on_paper: boolean, needs_other_code: boolean}} SetBallot
  */
 
 /**
  * `electorate`: set if the code is for one election. `elections`: the sealed ones of the voter.
  * `orderSeed` shuffles their ballots. It comes from the code, so it is the same on every device and no server knows it.
  *
- * @typedef {{keys: Awaited<ReturnType<typeof deriveVoterKeys>>, letter: Omit<Letter, "code">, number: number,
+ * @typedef {{keys: Awaited<ReturnType<typeof deriveLogin>>["keys"], letter: Omit<Letter, "code">, number: number,
  *   code: string, weight: number, group: string, orderSeed: string, displayName: string,
- *   electorate: string, elections: Listed[]}} Voter
+ *   electorate: string, elections: Listed[], found: import("../voter/codes.js").Found}} Voter
  */
 
 /**
@@ -96,24 +103,25 @@ export async function logIn({ code, ...letter }) {
   const begun = early?.name === letter.name && early.code === code && early.answer;
   early = null;
   const attempt = (/** @type {string} */ server) => (server === location.origin && begun) || authenticate(server, letter.name, code);
-  const { keys, name, displayName, electorate, entry } = await withFailover(attempt);
+  const { keys, name, displayName, electorate, entry, found } = await withFailover(attempt);
   const { elections, group, key, number, weight } = entry;
   if (!key || !equal(fromBase64(key), keys.ballot.publicKey)) throw new VoterError("key-other");
   const orderSeed = toHex(await digest(concat(tag("ballot-order"), utf8(code))));
-  return { code, keys, letter: { ...letter, name }, displayName, elections, electorate, group, number, orderSeed, weight };
+  return { code, keys, letter: { ...letter, name }, displayName, elections, electorate, found, group, number, orderSeed, weight };
 }
 
 /**
- * Return the voter with their number and weight in one election. Throws VoterError.
+ * Return the voter with their code, keys, number and weight in one election. Throws VoterError.
  *
- * @param {Voter} voter
+ * @param {Voter} member
  * @param {Listed} election
  * @returns {Voter}
  */
-export function voterIn(voter, { entry, on_paper }) {
+export function voterIn(member, { entry, login, on_paper }) {
+  const voter = { ...member, ...login };
   const { number, weight } = entry ?? voter;
   if (entry && !on_paper && !equal(fromBase64(entry.key), voter.keys.ballot.publicKey)) throw new VoterError("key-other");
-  if (voter.letter.number && voter.letter.number !== number) throw new VoterError("number-other", { number });
+  if (!login && voter.letter.number && voter.letter.number !== number) throw new VoterError("number-other", { number });
   return { ...voter, number, weight };
 }
 
@@ -130,14 +138,38 @@ async function authenticate(server, typed, code) {
     const given = await postForm(server, "/sealed/challenge", { name: spelling, lookup });
     const name = given.name ?? spelling;
     if (!name) throw new VoterError("name-missing");
-    const keys = await deriveVoterKeys(code, fromBase64(given.cluster), name);
     const { electorate = "" } = given;
-    const { entry } = await postForm(server, "/sealed/login", { ...(await signChallenge(given, name, keys)), electorate, ballots: "1" });
-    for (const { e, now } of entry?.elections ?? []) if (now) keepStatus(e, now);
-    if (entry) return { keys, name, displayName: given.display_name ?? name, electorate, entry };
+    /** @type {string[]} */
+    const parts = given.set?.parts.map((/** @type {{electorate: string}} */ part) => part.electorate) ?? [];
+    const electorates = [...new Set([electorate, ...parts])];
+    const logins = await Promise.all(electorates.map((each) => fetchEntry(server, { ...given, electorate: each }, name, code)));
+    const [{ keys, entry }] = logins;
+    if (entry) {
+      const elections = logins.flatMap((login) => login.entry?.elections ?? []);
+      return { keys, name, displayName: given.display_name ?? name, electorate, entry: { ...entry, elections }, found: given };
+    }
     if (given.name) break;
   }
   throw new VoterError("login-refused");
+}
+
+/**
+ * Log in to the roll or to one electorate. `entry` is null if the server refuses the keys.
+ *
+ * @param {string} server
+ * @param {import("../voter/codes.js").Found & {authority: string, challenge: string, electorate: string}} given
+ * @param {string} name
+ * @param {string} code
+ */
+async function fetchEntry(server, given, name, code) {
+  const login = await deriveLogin(code, given, name);
+  const signed = await signChallenge(given, name, login.keys);
+  const { entry } = await postForm(server, "/sealed/login", { ...signed, electorate: given.electorate, ballots: "1" });
+  for (const election of entry?.elections ?? []) {
+    if (election.now) keepStatus(election.e, election.now);
+    election.login = given.set && login;
+  }
+  return { keys: login.keys, entry };
 }
 
 /**
@@ -145,10 +177,11 @@ async function authenticate(server, typed, code) {
  *
  * @param {Voter} voter
  */
-export async function logInToPlainPages({ code, displayName, electorate, keys, letter: { name } }) {
+export async function logInToPlainPages({ code, displayName, electorate, found, keys, letter: { name } }) {
   const given = await postForm(location.origin, "/sealed/challenge", { name });
   const storageKey = newStorageKey();
-  const also = await signForAll(name, given.cluster, messageOf(given, name));
+  const lookUp = async (/** @type {string} */ other) => postForm(location.origin, "/sealed/challenge", { lookup: toBase64(await deriveLookup(other)) });
+  const also = await signForAll({ name, code, found }, messageOf(given, name), lookUp);
   await startPlainLogin({ ...(await signChallenge(given, name, keys)), ...also, display_name: displayName, electorate, storage_key: storageKey, joined: "1" });
   await rememberCode(storageKey, name, code, invitationsOf(name));
 }

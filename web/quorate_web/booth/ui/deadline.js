@@ -39,6 +39,10 @@ export class Deadline {
     return this.#now.stage !== "OPEN" || this.#leftMs <= 0;
   }
 
+  get isAnnulled() {
+    return this.#now.stage === "ANNULLED";
+  }
+
   /** By question id, the candidates who have withdrawn, as the server last said. */
   get withdrawn() {
     return this.#now.withdrawn;

@@ -20,7 +20,7 @@ export function headingOf({ meeting, questions, title }) {
   return letters.length > MAX_HEADING_CHARS ? `${letters.slice(0, MAX_HEADING_CHARS - 1).join("")}…` : letters.join("");
 }
 
-/** Return the election's fingerprint, grouped as on the letter. @param {Definition} definition */
+/** Return the election's fingerprint, grouped as on the letter. @param {{printed: string}} definition */
 export const fingerprintOf = ({ printed }) =>
   make("p", {}, make("strong", {}, localized("e.label"), live(() => `${_(":")} `)), grouped(printed));
 
@@ -29,10 +29,11 @@ export const fingerprintOf = ({ printed }) =>
  *
  * @param {Definition} definition
  * @param {Voter} voter
+ * @param {string} [ofSet] the fingerprint of the election's set, whose letters have no number
  */
-export function comparison(definition, { number }) {
-  const own = make("p", {}, make("strong", {}, localized("number.label"), live(() => `${_(":")} `)), String(number));
-  return Object.assign(fold("careful", paragraph("compare.how"), fingerprintOf(definition), own), { className: "aside" });
+export function comparison(definition, { number }, ofSet) {
+  const own = !ofSet && make("p", {}, make("strong", {}, localized("number.label"), live(() => `${_(":")} `)), String(number));
+  return Object.assign(fold("careful", paragraph("compare.how"), fingerprintOf({ printed: ofSet ?? definition.printed }), own), { className: "aside" });
 }
 
 let help = { contact: "", portal: "", mails: true, provider: "" };

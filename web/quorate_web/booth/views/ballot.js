@@ -13,6 +13,7 @@ import { showStep, warnOnLeave } from "../ui/navigation.js";
 import { caveats, comparison, headingOf, riskNotice, weightNotice } from "../ui/notices.js";
 import { backupOptions } from "./restore.js";
 import { showReview } from "./review.js";
+import { earlierBallotsHint, positionLabel, setFingerprint, wayOnIfAnnulled } from "./set.js";
 
 /**
  * Show the ballot form.
@@ -66,11 +67,14 @@ export function showBallot(visit, orders) {
   });
   const weight = ballotWeight(definition, voter);
   showStep(
+    positionLabel(definition),
     verbatim("h1", headingOf(definition)),
+    earlierBallotsHint(),
     deadline.notice(form),
+    wayOnIfAnnulled(definition, deadline),
     weightNotice(definition, weight),
     riskNotice(definition, [weight]),
-    caveats(definition, comparison(definition, voter), backupOptions("fill.begun", visit)),
+    caveats(definition, comparison(definition, voter, setFingerprint()), backupOptions("fill.begun", visit)),
     deadline.officersNotices(),
     definition.description && prose(definition.description),
     form,

@@ -13,6 +13,7 @@ import { showFinalStep, warnOnLeave } from "../ui/navigation.js";
 import { ballotHelp, headingOf, newLink, paperHelp } from "../ui/notices.js";
 import { OUTCOMES, Quorum } from "../voter/quorum.js";
 import { showDeleted } from "./deleted.js";
+import { noteOutcome, wayOn } from "./set.js";
 import { showStatus } from "./status.js";
 
 /** @typedef {import("../voter/ballot_store.js").BallotStore} BallotStore */
@@ -26,6 +27,13 @@ const REFUSALS = {
   [OUTCOMES.GROUP_NOT_ALLOWED]: ["election-not-yours", "cast.not-counted"],
   [OUTCOMES.KEY_REPLACED]: ["cast.replaced", "cast.replaced-do"],
   [OUTCOMES.NUMBER_UNKNOWN]: ["cast.replaced", "cast.replaced-do"],
+};
+
+/** What a refusal tells about a ballot of a set, if it leaves the others open. @type {Record<number, object>} */
+const NEWS = {
+  [OUTCOMES.ALREADY_CAST]: { voted: true },
+  [OUTCOMES.ELECTION_ANNULLED]: { is_open: false },
+  [OUTCOMES.ON_PAPER]: { on_paper: true },
 };
 
 /** By signature, the ballots that were held back. A silent or dishonest server may have cast one. */
@@ -75,6 +83,8 @@ export async function castBallot(ballot, wantedStore, seen, notice) {
  */
 function showOutcome({ ballot, result, doubt }, failure, store, notice) {
   const subject = { definition: ballot.definition, ballot, number: ballot.number, store };
+  const news = result?.isCast ? { voted: true } : NEWS[result?.outcome ?? 0];
+  if (news) noteOutcome(ballot.definition, news);
   if (result?.isCast) {
     showStatus(subject, { isFresh: true, notice });
     return;
@@ -84,7 +94,7 @@ function showOutcome({ ballot, result, doubt }, failure, store, notice) {
     return;
   }
   if (result?.outcome === OUTCOMES.ON_PAPER) {
-    showFinalStep(title("paper.title"), paragraph("paper.not-cast"), paperHelp());
+    showFinalStep(title("paper.title"), paragraph("paper.not-cast"), paperHelp(), wayOn(ballot.definition));
     return;
   }
   const buttons = buttonRow(
@@ -102,7 +112,7 @@ function showOutcome({ ballot, result, doubt }, failure, store, notice) {
     const reason = result.annulledBecause;
     const paragraphs = keys.map((key) => paragraph(keyForReason(reason, key), { reason }));
     const nextStep = result.outcome === OUTCOMES.ALREADY_CAST ? ballotHelp() : buttons;
-    showFinalStep(title(heading), paragraphs, heading === "cast.replaced" && newLink(), nextStep);
+    showFinalStep(title(heading), paragraphs, heading === "cast.replaced" && newLink(), nextStep, news && wayOn(ballot.definition));
   } else {
     const isRateLimited = failure instanceof Unavailable && failure.status === 429;
     showFinalStep(

@@ -4,6 +4,7 @@
 import { electionsOf, fetchElection, recentStatus } from "../api/election.js";
 import { logIn, logInToPlainPages, readLetter, voterIn } from "../api/login.js";
 import { ordersOf } from "../form/offer.js";
+import { fromBase64 } from "../formats/bytes.js";
 import { button, field, fold, hint, paragraph, runBusy, title } from "../ui/components.js";
 import { Deadline } from "../ui/deadline.js";
 import { make, verbatim } from "../ui/dom.js";
@@ -12,13 +13,16 @@ import { showStep } from "../ui/navigation.js";
 import { comparison, headingOf, newLink, signInLink } from "../ui/notices.js";
 import { admit, endOtherLogins, identify } from "../ui/session.js";
 import { openBallotStore } from "../voter/ballot_store.js";
+import { myBallotsOf } from "../voter/my_ballots.js";
 import { rememberBoothLogin } from "../voter/remembered_code.js";
 import { dropInvitationsUnless, invitationsOf } from "../voter/sign_in.js";
+import { VoterError } from "../voter/voter_error.js";
 import { showBallot } from "./ballot.js";
 import { castBallot } from "./cast.js";
 import { showDeleted } from "./deleted.js";
 import { isLoggedIn, nextLinks, setLoggedIn } from "./next.js";
 import { askForFile, backupOptions } from "./restore.js";
+import { enterSet, noteOutcome, setFingerprint, showOverview } from "./set.js";
 import { showStatus } from "./status.js";
 
 /** @typedef {import("../formats/definition.js").Definition} Definition */
@@ -110,8 +114,12 @@ async function begin(typed, chosen, isRemembered) {
   const others = await admit(voter.letter.name);
   await dropInvitationsUnless(voter.code, isRemembered);
   if (!isRemembered && invitationsOf(voter.letter.name).length) await logInToPlainPages(voter).catch(() => {}); // its links try again
-  const elections = electionsOf(voter, chosen);
-  const show = elections.length === 1 ? await prepare(elections[0], voter) : () => showElections(elections, voter);
+  const mine = await myBallotsOf(voter);
+  const elections = mine ? voter.elections : electionsOf(voter, chosen);
+  /** @type {() => unknown} */
+  let show = () => showElections(elections, voter);
+  if (mine) show = await prepareSet(mine, voter);
+  else if (elections.length === 1) show = await prepare(elections[0], voter);
   setLoggedIn(voter);
   const { displayName, letter: { name } } = voter;
   await rememberBoothLogin({ ...typed, name }, displayName);
@@ -132,6 +140,45 @@ function showElections(elections, voter) {
 }
 
 /**
+ * Return the function that shows where a member goes on in a set of elections.
+ *
+ * @param {import("../voter/my_ballots.js").MyBallots} mine
+ * @param {Voter} member
+ * @returns {Promise<() => unknown>}
+ */
+async function prepareSet(mine, member) {
+  /** @param {{e: string}} ballot */
+  const prepareBallot = ({ e }) => {
+    const election = member.elections.find((each) => each.e === e);
+    if (!election) throw new VoterError("code-other");
+    return prepare(election, member);
+  };
+  const links = [];
+  let unconfirmed;
+  let isKeptHere = false;
+  const standing = member.elections.filter(({ e }) => mine.ballots.some((ballot) => ballot.e === e));
+  for (const election of standing) {
+    const voter = voterIn(member, election);
+    const definition = await fetchElection(election.e, voter);
+    const store = await openBallotStore(voter.code, definition);
+    links.push(store.link);
+    const stored = await store.load();
+    if (stored) isKeptHere = true;
+    const lacksReceipt = stored && stored.signers.length < definition.majority;
+    if (lacksReceipt && mine.find(definition)?.is_open) unconfirmed ??= election;
+  }
+  const hasBegun = mine.ballots.some((ballot) => ballot.voted);
+  const isBegunElsewhere = hasBegun && !isKeptHere;
+  enterSet({ mine, links, isBegunElsewhere, open: async (ballot) => (await prepareBallot(ballot))() });
+
+  const next = unconfirmed ?? mine.due[0];
+  if (next) return prepareBallot(next);
+  if (hasBegun && mine.ballots.length > 1) return () => showOverview(nextLinks({ e: fromBase64(member.elections[0].e) }));
+  // The same reason holds for every ballot: it is too early or too late, annulled, or on paper.
+  return prepareBallot(mine.ballots.find((ballot) => !ballot.needs_other_code) ?? member.elections[0]);
+}
+
+/**
  * Fetch an election, and return the function that shows the voter's next step in it.
  *
  * @param {Voter["elections"][number]} election
@@ -147,6 +194,7 @@ async function prepare(election, member) {
   if (status.stage === "ANNOUNCED" || status.stage === "READY") return () => showNotOpen(definition, voter, status);
 
   const deadline = new Deadline(definition, status);
+  if (deadline.isOver) noteOutcome(definition, { is_open: false });
   const store = await openBallotStore(voter.code, definition);
   const visit = { definition, voter, deadline, store };
   const { number } = voter;
@@ -189,6 +237,6 @@ function showNotOpen(definition, voter, { opens }) {
     opens ? paragraph("wait.opens", { when: new Date(opens) }) : paragraph("wait.signatures"),
     paragraph("wait.known"),
     nextLinks(definition),
-    comparison(definition, voter),
+    comparison(definition, voter, setFingerprint()),
   );
 }

@@ -7,9 +7,11 @@ import { make } from "../ui/dom.js";
 import { _, live, localized } from "../ui/i18n.js";
 import { showStep } from "../ui/navigation.js";
 import { makeBallot } from "../voter/ballot_file.js";
+import { isDeviceShared } from "../voter/remembered_code.js";
 import { castBallot } from "./cast.js";
 import { leaveSharedDevice, prepareToLeave } from "./next.js";
 import { continueWith } from "./restore.js";
+import { positionLabel, wayOnIfAnnulled } from "./set.js";
 
 /** That a ballot was held back is only a server's word. So the same vote is sent with the same seed. */
 const lastBallots = new WeakMap();
@@ -25,6 +27,7 @@ export function showReview(visit, vote) {
   const shared = make("input", {
     type: "checkbox",
     name: "shared",
+    checked: isDeviceShared(), // as on the voter's ballot before this one
     "aria-describedby": "storage",
     oninput: () => prepareToLeave(definition),
     onchange: () => storage.replaceChildren(shared.checked ? localized("review.shared-how") : ""),
@@ -45,8 +48,10 @@ export function showReview(visit, vote) {
     scrollTo(0, 0);
   });
   showStep(
+    positionLabel(definition),
     heading,
     deadline.notice(cast, { isUrgentOnly: true }),
+    wayOnIfAnnulled(definition, deadline),
     deadline.officersNotices(),
     summary,
     make("label", { class: "tick" }, shared, localized("review.shared")),

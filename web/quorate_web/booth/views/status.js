@@ -20,6 +20,7 @@ import { ballotHelp, headingOf, paperHelp } from "../ui/notices.js";
 import { isVoteHidden } from "../ui/session.js";
 import { showDeleted } from "./deleted.js";
 import { nextLinks } from "./next.js";
+import { castBox, finishedTitle, hasBallotsLeft, numberForFile, overviewButton, setResultAddress, wayOn } from "./set.js";
 import { isInCount, mayBeMisread, renderDecisions, renderVerdict } from "./verdict.js";
 
 const POLL_MS = 20_000; // and up to as much again, so that not all pages ask at once
@@ -50,7 +51,9 @@ export function showStatus(subject, { isFresh = false, notice, extras = [] } = {
   const isCast = ballot && ballot.signers.length >= definition.majority;
   /** @type {HTMLElement} */
   let heading = title(ballot ? "watch.title" : "cast.closed");
-  if (isFresh) heading = successBox(title("done.title"), paragraph(store ? "done.later" : "done.not-kept"));
+  const advice = paragraph(store ? "done.later" : "done.not-kept");
+  const boxOfSet = isFresh ? castBox(definition, advice) : null;
+  if (isFresh) heading = boxOfSet ?? successBox(title("done.title"), advice);
   else if (isCast || hasVoted) heading = title("voted.title");
   else if (isOnPaper) heading = title("paper.title");
   const monitor = new Monitor({ ...subject, isVoteHidden: isVoteHidden() }, () => heading.replaceWith(title("watch.title")));
@@ -58,23 +61,29 @@ export function showStatus(subject, { isFresh = false, notice, extras = [] } = {
     isCast && hint("done.signed", { count: ballot.signers.length }),
     hasVoted && hint("voted.once"),
     monitor.element,
+    ballot && store && numberForFile(ballot.number),
     ballot && store && (isVoteHidden() ? hint("who.hidden") : storageOptions(ballot, store)),
   ];
   showFinalStep(
     heading,
-    verbatim("p", headingOf(definition), { class: "lead" }),
+    verbatim("p", (isFresh && finishedTitle()) || headingOf(definition), { class: "lead" }),
     notice,
     hasVoted && [paragraph("voted.elsewhere"), ballotHelp()],
     monitor.summary,
     monitor.resultLink,
     isOnPaper && [paragraph("paper.only"), paperHelp()],
-    ballot && isFresh && !store && buttonRow(button("done.save", () => saveBallot(ballot))),
-    nextLinks(definition),
+    ...(ballot && isFresh && !store ? saveOffer(ballot, heading.contains(advice) ? null : advice) : []),
+    !isFresh && wayOn(definition),
+    !hasBallotsLeft() && nextLinks(definition),
     ...(isFresh ? [fold("done.receipt", ...details)] : details),
     ...extras,
+    overviewButton(),
   );
   monitor.run(isFresh ? () => recentStatus(definition, JUST_CAST_MS) : fetchStatus);
 }
+
+/** Offer the file of a ballot that this browser has not kept. @param {Ballot} ballot @param {Node | null} advice */
+const saveOffer = (ballot, advice) => [advice, numberForFile(ballot.number), buttonRow(button("done.save", () => saveBallot(ballot)))];
 
 /** @param {Ballot} ballot @param {BallotStore} store */
 function storageOptions(ballot, store) {
@@ -107,7 +116,7 @@ class Monitor {
   constructor(subject, onAlarm) {
     this.#onAlarm = onAlarm;
     this.#subject = subject;
-    this.resultLink.href = resultAddress(subject.definition, subject.isVoteHidden ? undefined : subject.store?.link);
+    this.resultLink.href = setResultAddress() ?? resultAddress(subject.definition, subject.isVoteHidden ? undefined : subject.store?.link);
     this.#heading.append(localized(subject.ballot || subject.hasVoted || subject.isOnPaper ? "watch.fate" : "watch.nobody"));
     this.element = make(
       "section",

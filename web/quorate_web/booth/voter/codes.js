@@ -10,7 +10,7 @@
 import { createSigner } from "../crypto/ed25519.js";
 import { derive, digest, tag, text, u64 } from "../crypto/encoding.js";
 import { CodedError } from "../errors.js";
-import { concat, regroupBits, utf8 } from "../formats/bytes.js";
+import { concat, fromBase64, regroupBits, utf8 } from "../formats/bytes.js";
 
 /** Crockford's base32: no I, L, O, U. */
 export const ALPHABET = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
@@ -47,8 +47,19 @@ async function checkCharacter(seed) {
  * @param {string} holderCode as `readCode` returns it
  * @param {number} card its number on the roll
  */
-export async function deriveCardCode(holderCode, card) {
-  const hash = await digest(concat(tag("card-code"), utf8(holderCode.slice(0, -1)), u64(card)));
+export const deriveCardCode = (holderCode, card) => deriveCode("card-code", holderCode, u64(card));
+
+/**
+ * Return the code whose keys a member has in one part of a set, from their code for the set.
+ *
+ * @param {string} code as `readCode` returns it
+ * @param {Uint8Array} electorateId the part's
+ */
+export const derivePartCode = (code, electorateId) => deriveCode("part-code", code, electorateId);
+
+/** @param {string} purpose @param {string} code @param {Uint8Array} subject */
+async function deriveCode(purpose, code, subject) {
+  const hash = await digest(concat(tag(purpose), utf8(code.slice(0, -1)), subject));
   const seed = regroupBits(hash, 8, 5)
     .slice(0, LENGTH - 1)
     .map((value) => ALPHABET[value])
@@ -137,6 +148,26 @@ export function codeSpellings(typed) {
  */
 export async function deriveLookup(code) {
   return (await digest(concat(tag("code-lookup"), utf8(code.slice(0, -1))))).slice(0, LOOKUP_BYTES);
+}
+
+/**
+ * A server's answer to a code's lookup. With `set`, the code is for a set of elections: `parts` are
+ * those that it opens, and `hashes` are those of all definitions.
+ *
+ * @typedef {{cluster: string, electorate?: string,
+ *   set?: {name: string, hashes: string[], parts: {name: string, electorate: string}[]}}} Found
+ */
+
+/**
+ * Return the code and the keys that serve in one electorate.
+ *
+ * @param {string} code as `readCode` returns it
+ * @param {Found} found
+ * @param {string} name the voter's login id
+ */
+export async function deriveLogin(code, { cluster, electorate = "", set }, name) {
+  const own = set ? await derivePartCode(code, fromBase64(electorate)) : code;
+  return { code: own, keys: await deriveVoterKeys(own, fromBase64(cluster), name) };
 }
 
 /**

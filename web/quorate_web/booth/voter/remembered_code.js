@@ -157,6 +157,8 @@ function setTabKey(key, lifetimeS) {
   document.cookie = `booth=${key}; path=/; max-age=${lifetimeS}; samesite=lax${secure}`;
 }
 
+export const isDeviceShared = () => isShared;
+
 /** Forget the code, and keep none for as long as this page is open. */
 export function treatDeviceAsShared() {
   isShared = true;

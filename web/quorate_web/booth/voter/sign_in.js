@@ -2,13 +2,17 @@
 /** The codes that a member gets by signing in, one for each election or meeting: see delivery.py. */
 
 import { fromBase64, fromUtf8, toBase64 } from "../formats/bytes.js";
-import { deriveVoterKeys, readCode } from "./codes.js";
+import { deriveLogin, readCode } from "./codes.js";
 import { decrypt } from "./storage.js";
 
 const MAX_BALLOTS = 20; // as in flow.py
 const SIGN_IN_MS = 3_600_000; // no later login extends it
 
-/** @typedef {{election: string, code: string, electorate: string, number: string, e: string, until: number}} Invitation */
+/**
+ * That to a set of elections has no `number`: the member has one in each part.
+ *
+ * @typedef {{election: string, code: string, electorate: string, number: string, e: string, until: number}} Invitation
+ */
 
 let held = { name: "", invitations: /** @type {Invitation[]} */ ([]), isSignedIn: false };
 let isFresh = false;
@@ -55,18 +59,35 @@ export async function dropInvitationsUnless(code, isRemembered) {
   if (!(isFresh || isRemembered) || !codes.includes(code)) held.invitations = [];
 }
 
+/** @typedef {import("./codes.js").Found} Found */
+
 /**
- * Return the field that makes a login good for all of a member's elections.
+ * Return the field that makes a login good for all of a member's elections, and all ballots of a set.
  *
- * @param {string} name
- * @param {string} cluster
+ * @param {{name: string, code: string, found: Found}} login
  * @param {Uint8Array} message what the login signs
+ * @param {(code: string) => Promise<Found | null>} lookUp asks a server about a code
  * @returns {Promise<Record<string, string>>}
  */
-export async function signForAll(name, cluster, message) {
-  const lines = invitationsOf(name).filter((each) => each.until > Date.now()).map(async ({ election, code, electorate }) => {
-    const { login } = await deriveVoterKeys(await readCode(code), fromBase64(cluster), name);
-    return `${electorate}.${toBase64(await login.sign(message))}.${encodeURIComponent(election)}`;
-  });
+export async function signForAll({ name, code, found }, message, lookUp) {
+  /** @param {string} ownCode @param {Found} place @param {string} election */
+  const sign = async (ownCode, place, election) => {
+    const { keys } = await deriveLogin(ownCode, place, name);
+    return `${place.electorate}.${toBase64(await keys.login.sign(message))}.${encodeURIComponent(election)}`;
+  };
+  /** @param {string} setCode @param {Found | null} place */
+  const signForSet = (setCode, place) => {
+    if (!place?.set) return [];
+    const parts = place.set.parts.map((part) => sign(setCode, { ...place, electorate: part.electorate }, part.name));
+    return [sign(setCode, place, place.set.name), ...parts];
+  };
+
+  const lines = signForSet(code, found);
+  for (const { election, electorate, number, until, ...invitation } of invitationsOf(name)) {
+    if (until <= Date.now()) continue;
+    const ownCode = await readCode(invitation.code);
+    if (number) lines.push(sign(ownCode, { cluster: found.cluster, electorate }, election));
+    else if (ownCode !== code) lines.push(...signForSet(ownCode, await lookUp(ownCode)));
+  }
   return lines.length ? { also: (await Promise.all(lines)).join(" ") } : {};
 }

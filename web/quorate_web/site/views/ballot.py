@@ -18,9 +18,11 @@ from typing import NamedTuple
 from starlette.responses import JSONResponse, Response
 
 from quorate_client import (
+    CastBallot,
     CastBallotOutcome,
     ElectionDetails,
     ElectionState,
+    MyBallots,
     NotDone,
     NotFound,
     Unauthenticated,
@@ -58,7 +60,8 @@ from quorate_web.site.views.elections import (
     find_my_election,
     needs_other_code,
 )
-from quorate_web.site.views.last_ballot import advice_on_ballot
+from quorate_web.site.views.last_ballot import advice_on_ballot, has_voted_here
+from quorate_web.site.views.set_ballots import go_on
 
 ID_BYTES = 16
 _NOT_THEIRS = {CastBallotOutcome.GROUP_NOT_ALLOWED, CastBallotOutcome.ELECTION_NOT_FOUND}
@@ -89,6 +92,10 @@ class BallotPage(Page):
     weight: int
     has_rare_weight: bool
     """Whether the totals of a count by weight could reveal this voter's vote."""
+    my_ballots: MyBallots | None = None
+    """All of the voter's ballots, if this one is part of a set."""
+    earlier_advice: messages.MessageTexts = ()
+    """About those of them that another browser has cast."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -145,13 +152,17 @@ async def open_ballot(ctx: RequestContext, name: str) -> Response:
     if mine.election.meeting:
         return redirect("/meeting", name=mine.election.meeting)
     if mine.election.sealed:
-        return redirect("/booth/", name=name)
+        return redirect("/booth/", name=mine.election.part_of or name)
+    if name == mine.election.part_of and (my_ballots := MyBallots.of(mine)):
+        return go_on(ctx, my_ballots)
     return await _show_own_ballot(ctx, mine)
 
 
 async def _show_own_ballot(ctx: RequestContext, mine: MyElection) -> Response:
     if mine.excluded:
         return ctx.show_message(*messages.EXCLUDED, status=403)
+    if any(ballot.election.name != mine.election.name for ballot in _ballots_left(mine)):
+        ctx.unfinished_set = mine.election.part_of
     if mine.on_paper and ElectionState(mine.election.state) in _NOT_OVER:
         return ctx.show_message(*messages.on_paper(ctx.site.settings.contact), status=409)
     details = await ctx.site.elections.get(ctx.client, mine.election.name, mine.election)
@@ -160,6 +171,11 @@ async def _show_own_ballot(ctx: RequestContext, mine: MyElection) -> Response:
     if mine.voted and not details.definition.revote:
         return ctx.show_message(*messages.VOTED, *advice_on_ballot(ctx, mine), status=409)
     return await _show_ballot(ctx, details, mine=mine)
+
+
+def _ballots_left(mine: MyElection) -> Sequence[MyElection]:
+    my_ballots = MyBallots.of(mine)
+    return my_ballots.left if my_ballots else ()
 
 
 def _own_participation(ctx: RequestContext, mine: MyElection) -> messages.MessageTexts:
@@ -206,6 +222,8 @@ async def review(ctx: RequestContext, session: Session) -> Response:
     details, answers, errors = await read_answers(ctx, name)
     if refusal := messages.why_not_open(details):
         ctx.session = session
+        if details.election.annulled_because:  # only that concerns one part of a set alone
+            ctx.unfinished_set = details.election.part_of
         response = ctx.show_message(*refusal, status=409)
         ctx.store_session(response, session)
         return response
@@ -308,12 +326,20 @@ async def cast(ctx: RequestContext) -> Response:
     if result.outcome == CastBallotOutcome.INVALID_TOKEN:
         raise Unauthenticated("the login has ended")
     if result.outcome != CastBallotOutcome.COUNTED:
-        if result.outcome in _NOT_THEIRS and await _has_other_code(ctx, session, name):
-            return ctx.ask_for_own_code()
-        return ctx.show_message(*messages.refusal(result, ctx.site.settings.contact), status=409)
+        return await _show_refusal(ctx, session, details.election, result)
     saved = SavedBallot(name, session.voter, ballot_id)
     ctx.site.elections.keep_receipt(ctx.client, saved, result.receipt)
     return await receipt.respond_to_cast(ctx, session, saved)
+
+
+async def _show_refusal(
+    ctx: RequestContext, session: Session, election: Election, result: CastBallot
+) -> Response:
+    if result.outcome in _NOT_THEIRS and await _has_other_code(ctx, session, election.name):
+        return ctx.ask_for_own_code()
+    if result.outcome != CastBallotOutcome.ELECTION_CLOSED:  # a set's parts close together
+        ctx.unfinished_set = election.part_of
+    return ctx.show_message(*messages.refusal(result, ctx.site.settings.contact), status=409)
 
 
 async def read_answers(
@@ -344,6 +370,16 @@ async def _show_ballot(
     questions = details.definition.questions
     statements = await ctx.site.attachments.statements(ctx.client, questions)
     is_shuffled = any(question.shuffle for question in questions)
+    my_ballots = None
+    earlier_advice: messages.MessageTexts = ()
+    if voter and details.election.part_of:
+        listed = mine or await find_my_election(ctx, voter, details.election.name)
+        my_ballots = MyBallots.of(listed) if listed else None
+        if listed and my_ballots and my_ballots.cast_count and not has_voted_here(ctx, listed):
+            earlier_advice = (
+                messages.EARLIER_BALLOT,
+                messages.if_not_you(ctx.site.settings.contact),
+            )
     ballot_page = BallotPage(
         name=details.election.name,
         now=details,
@@ -358,6 +394,8 @@ async def _show_ballot(
         advice=advice_on_ballot(ctx, mine) if mine else (),
         weight=mine.weight if mine else 0,
         has_rare_weight=mine is not None and not mine.has_common_weight,
+        my_ballots=my_ballots,
+        earlier_advice=earlier_advice,
     )
     return ctx.render_page(ballot_page, 422 if errors else 200, session=session)
 

@@ -9,7 +9,8 @@ from urllib.parse import quote
 
 from starlette.responses import Response
 
-from quorate_client import ElectionState, QuorateError, Unauthenticated
+from quorate_client import ElectionState, MyBallots, QuorateError, Unauthenticated
+from quorate_client.election_sets import leading_part
 from quorate_client.meeting_models import MeetingState, MeetingSummary
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import MyElection
@@ -42,6 +43,8 @@ class ElectionRow(NamedTuple):
     paper_until: datetime | None = None
     """Set while the count waits for paper ballots."""
     is_decision: bool = False
+    ballots: MyBallots | None = None
+    """Set if the row stands for a set of elections."""
 
 
 class NextBallot(NamedTuple):
@@ -106,6 +109,7 @@ def _elections_page(ctx: RequestContext, listing: _Listing) -> ElectionsPage:
     locked = [
         election_row(mine) for mine in listing.needing_other_code if not mine.election.meeting
     ]
+    has_only_a_set = len(rows) == 1 and rows[0].ballots is not None and not listing.meetings
     return ElectionsPage(
         meetings=listing.meetings,
         open_now=sorted(open_now, key=lambda row: row.ends),
@@ -114,7 +118,7 @@ def _elections_page(ctx: RequestContext, listing: _Listing) -> ElectionsPage:
         earlier_decisions=earlier_decisions,
         excluded=excluded,
         needing_other_code=[row for row in locked if row.state in _NOT_OVER],
-        is_signed_in=bool(ctx.signed_in),
+        is_signed_in=bool(ctx.signed_in) and not has_only_a_set,
         advice={mine.election.name: advice_on_ballot(ctx, mine) for mine in listing.elections},
     )
 
@@ -130,7 +134,10 @@ async def _list_for_all_logins(ctx: RequestContext, session: Session) -> _Listin
         try:
             async for mine in list_mine(ctx, login.token):
                 group = locked if needs_other_code(login, mine) else elections
-                group[mine.election.name] = mine
+                listed = _as_one_election(mine)
+                # Of a set's parts, those in which the voter has an entry know all their ballots.
+                if listed.set_ballots or listed.election.name not in group:
+                    group[listed.election.name] = listed
             for meeting in await ctx.site.meetings.of_member(ctx.client, login.token):
                 meetings[meeting.name] = meeting
         except Unauthenticated:  # A replaced code ends only its own login.
@@ -148,6 +155,22 @@ async def _list_for_all_logins(ctx: RequestContext, session: Session) -> _Listin
     )
 
 
+def _as_one_election(mine: MyElection) -> MyElection:
+    """Return the whole set in the place of a part, and any other election as it is."""
+    if not mine.election.part_of:
+        return mine
+    whole = MyElection()
+    whole.CopyFrom(mine)
+    if my_ballots := MyBallots.of(mine):
+        whole.election.CopyFrom(leading_part([ballot.election for ballot in my_ballots.ballots]))
+        whole.voted = my_ballots.are_all_cast
+        has_mark = any(ballot.on_paper for ballot in my_ballots.ballots)
+        whole.on_paper = has_mark and not my_ballots.left
+    whole.election.name = mine.election.part_of
+    whole.election.title = mine.set_title
+    return whole
+
+
 async def next_ballot(ctx: RequestContext, previous: str) -> NextBallot | None:
     """Return where a member who has signed in should vote next. A failure returns None.
 
@@ -163,6 +186,8 @@ async def next_ballot(ctx: RequestContext, previous: str) -> NextBallot | None:
         row = election_row(mine)
         is_previous = previous in {row.name, to_base64(mine.election.sealed)}
         may_vote = row.state == "OPEN" and not (row.voted or row.on_paper or mine.excluded)
+        if row.ballots:
+            may_vote = bool(row.ballots.due)
         if may_vote and not is_previous and not mine.election.meeting:
             return NextBallot(row.title, f"/ballot?name={quote(row.name)}")
     for meeting in listing.meetings:
@@ -177,12 +202,16 @@ def list_mine(ctx: RequestContext, token: bytes) -> AsyncIterable[MyElection]:
 
 
 async def find_my_election(ctx: RequestContext, session: Session, name: str) -> MyElection | None:
-    """Return an election; None if it is not for this voter."""
+    """Return an election, or a part for a set's name; None if it is not for this voter."""
+    part_without_ballots = None
     async for mine in list_mine(ctx, session.token):
-        if mine.election.name == name:
+        is_part = bool(name) and mine.election.part_of == name
+        if mine.election.name == name or (is_part and mine.set_ballots):
             ctx.reader.add(name, mine.read_token)
             return mine
-    return None
+        if is_part:
+            part_without_ballots = mine
+    return part_without_ballots
 
 
 def needs_other_code(session: Session, mine: MyElection | None) -> bool:
@@ -207,4 +236,5 @@ def election_row(mine: MyElection) -> ElectionRow:
         on_paper=mine.on_paper,
         paper_until=election.paper.deadline.ToDatetime(UTC) if election.paper.awaited else None,
         is_decision=election.is_decision,
+        ballots=MyBallots.of(mine),
     )

@@ -34,7 +34,11 @@ def advice_on_ballot(ctx: RequestContext, mine: MyElection) -> messages.MessageT
     contact = ctx.site.settings.contact
     if mine.election.sealed:  # only the booth knows whether the browser has that ballot
         return (messages.if_not_you(contact),)
+    return () if has_voted_here(ctx, mine) else messages.cast_elsewhere(contact)
+
+
+def has_voted_here(ctx: RequestContext, mine: MyElection) -> bool:
+    """Return whether this browser cast its last ballot in this election, or in its set."""
     ballot = last_ballot(ctx)
-    if ballot is not None and ballot.election == mine.election.name:
-        return ()
-    return messages.cast_elsewhere(contact)
+    names = {listed.election.name for listed in (mine, *mine.set_ballots)}
+    return ballot is not None and ballot.election in names

@@ -15,12 +15,14 @@ from urllib.parse import parse_qs, unquote, urlencode
 
 from starlette.responses import JSONResponse, Response
 
-from quorate_client import QuorateError, Unauthenticated
+from quorate_client import QuorateError, Unauthenticated, VoterKey
 from quorate_client.api.voting import Challenge
 from quorate_proto.signing.codes import LOOKUP_BYTES, derive_lookup, read_code
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, code_spellings
 from quorate_proto.signing.electorate import ID_BYTES
 from quorate_proto.signing.encoding import from_base64, to_base64
+from quorate_proto.v1.auth_pb2 import MySet
+from quorate_record.election_sets import SetTerms
 from quorate_web.server.form import Form
 from quorate_web.server.i18n import lazy
 from quorate_web.server.middleware.rate_limit import LOGINS_PER_NAME
@@ -46,9 +48,11 @@ from quorate_web.server.session import (
     SESSION_COOKIE,
     STORAGE_COOKIE,
     Session,
+    decode_logins,
     decode_session,
     decode_value,
     parse_storage_key,
+    short_tag,
 )
 from quorate_web.server.voter_pages import MessagePage
 from quorate_web.site.views.ballot import open_ballot, review
@@ -106,11 +110,27 @@ async def challenge(ctx: RequestContext) -> Response:
         answer["display_name"] = entry.display_name
         if entry.electorate:
             answer["electorate"] = to_base64(entry.electorate)
+        if entry.HasField("my_set"):
+            answer["set"] = _set_json(entry.my_set)
     elif await find_removal(ctx.client, "", code_lookup=_lookup_key(ctx.form)):
         answer["removed"] = True
     if ctx.site.settings.urls:  # Only then can the script choose another server.
         answer["ready"] = await _is_ready(ctx)
     return JSONResponse(answer)
+
+
+def _set_json(my_set: MySet) -> dict[str, object]:
+    """Return the ballots that a set's code opens, and the hashes that its fingerprint covers."""
+    parts = SetTerms.read(my_set.terms).parts
+    return {
+        "name": my_set.name,
+        "hashes": [to_base64(part.definition_hash) for part in parts],
+        "parts": [
+            {"name": part.name, "electorate": to_base64(part.electorate_id)}
+            for part in parts
+            if part.electorate_id in my_set.electorates
+        ],
+    }
 
 
 async def _is_ready(ctx: RequestContext) -> bool:
@@ -127,8 +147,7 @@ async def log_in(ctx: RequestContext) -> Response:
     if not allow_login_attempt(ctx, name):
         return rate_limited(ctx)
     try:
-        session = await _new_session(ctx, name, form)
-        sign_in_logins = await _sign_in_logins(ctx, session, form)
+        session, further_logins = await _new_logins(ctx, name, form)
     except Unauthenticated:
         return await _refuse_login(ctx, name)
     except ValueError:
@@ -138,16 +157,19 @@ async def log_in(ctx: RequestContext) -> Response:
         return ctx.show_login(503, error=LOGIN_ERRORS["silent"])
     if not ctx.is_form_of(session):
         return ctx.refuse_ballot(session)
-    if form.value("election"):  # The form carries a ballot that was filled in before.
+    ctx.signed_in = {short_tag(election): login for election, login in further_logins.items()}
+    if election := form.value("election"):  # The form carries a ballot that was filled in before.
+        session = further_logins.get(election, session)
         ctx.read_as(session)
-        return await review(ctx, session)
-    response = await _ballot_with_login(ctx, session) or redirect("/welcome", **_targets(form))
-    ctx.store_session(response, session, parse_storage_key(form.value("storage_key")))
-    # This login replaces those of the voter's earlier sign-in. Other people's stay.
-    others = [login.session for login in ctx.logins_beside(session)]
-    ctx.cookies.delete_sign_in_logins(response, ctx.request.cookies, staying=others)
-    if sign_in_logins:
-        ctx.cookies.set_sign_in_logins(response, session, sign_in_logins)
+        response = await review(ctx, session)
+    else:
+        response = await _ballot_with_login(ctx, session) or redirect("/welcome", **_targets(form))
+        ctx.store_session(response, session, parse_storage_key(form.value("storage_key")))
+        # This login replaces those of the voter's earlier sign-in. Other people's stay.
+        others = [login.session for login in ctx.logins_beside(session)]
+        ctx.cookies.delete_sign_in_logins(response, ctx.request.cookies, staying=others)
+    if ctx.signed_in:
+        ctx.cookies.set_sign_in_logins(response, session, ctx.signed_in)
         forgive_login(ctx, name)
     return response
 
@@ -187,6 +209,8 @@ async def resume(ctx: RequestContext) -> Response:
         return Response(status_code=403)
     response = Response(status_code=204)
     ctx.store_session(response, session)
+    if further_logins := decode_logins(ctx.form.value("logins"), session):
+        ctx.cookies.set_sign_in_logins(response, session, further_logins)
     return response
 
 
@@ -289,17 +313,37 @@ def _lookup_key(form: Form) -> bytes:
     return lookup if len(lookup) == LOOKUP_BYTES else b""
 
 
-async def _new_session(ctx: RequestContext, name: str, form: Form) -> Session:
-    """Log in at the nodes. Raises ValueError for a malformed code, and the client's errors."""
+async def _new_logins(
+    ctx: RequestContext, name: str, form: Form
+) -> tuple[Session, dict[str, Session]]:
+    """Log in at the nodes. Returns that login, and those of `session`'s rule 8 by election.
+
+    Raises ValueError for a malformed code, and the client's errors.
+    """
     signature = form.value("signature")
     if not signature:  # No script has run, so the form has the code itself.
         key, login = await ctx.client.log_in_by_code(name, form.value("code") or "-")
-        return Session.of(key.name, login, key.display_name, key.electorate)
+        session = Session.of(key.name, login, key.display_name, key.electorate)
+        return session, await _set_logins(ctx, session, key)
     electorate = parse_electorate(form.value("electorate"))
     login = await ctx.client.log_in_signed(
         name, _parse_challenge(form), from_base64(signature), electorate=electorate
     )
-    return Session.of(name, login, form.value("display_name")[:MAX_NAME_BYTES], electorate)
+    session = Session.of(name, login, form.value("display_name")[:MAX_NAME_BYTES], electorate)
+    return session, await _sign_in_logins(ctx, session, form)
+
+
+async def _set_logins(ctx: RequestContext, session: Session, key: VoterKey) -> dict[str, Session]:
+    """Log in to each ballot that a typed code opens in a set, as sign_in.js would."""
+    if key.election_set is None:
+        return {}
+    logins = {key.election_set.name: session}
+    for part, part_key in key.election_set.keys.items():
+        logins[part.name] = session
+        if part.electorate_id != session.electorate:
+            login = await ctx.client.log_in(part_key)
+            logins[part.name] = replace(session, token=login.token, electorate=part.electorate_id)
+    return logins
 
 
 def _parse_challenge(form: Form) -> Challenge:
@@ -308,7 +352,7 @@ def _parse_challenge(form: Form) -> Challenge:
 
 
 async def _sign_in_logins(ctx: RequestContext, session: Session, form: Form) -> dict[str, Session]:
-    """Log in to each election of a member who has signed in. Raises as `_new_session` does.
+    """Log in to each election of a member who has signed in, or has the code of a set.
 
     sign_in.js lists them in the field `also`, each as `ELECTORATE.SIGNATURE.ELECTION`.
     """

@@ -4,6 +4,7 @@ A receipt shows that a ballot is counted, and nothing of its content. It names t
 voter and the ballot's id. A cookie keeps those three for the ballot that the browser cast last.
 """
 
+import asyncio
 import re
 from base64 import b64encode
 from collections.abc import Awaitable, Callable
@@ -11,10 +12,19 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import timedelta
 from functools import wraps
+from urllib.parse import quote
 
 from starlette.responses import Response
 
-from quorate_client import CheckBallotOutcome, CheckedBallot, NotDone, QuorateError, Unknown
+from quorate_client import (
+    CheckBallotOutcome,
+    CheckedBallot,
+    ElectionDetails,
+    MyBallots,
+    NotDone,
+    QuorateError,
+    Unknown,
+)
 from quorate_client.files.ballot_file import SavedBallot, encode_ballot
 from quorate_proto.signing.confusables import skeleton
 from quorate_proto.v1.ballot_pb2 import Receipt
@@ -24,7 +34,13 @@ from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.page import Page
 from quorate_web.server.request import Endpoint, RequestContext, page, redirect
 from quorate_web.server.session import RECEIPT_COOKIE, Session
-from quorate_web.site.views.elections import PAGE_SIZE, NextBallot, next_ballot
+from quorate_web.site.views.elections import (
+    NEXT_S,
+    PAGE_SIZE,
+    NextBallot,
+    find_my_election,
+    next_ballot,
+)
 from quorate_web.site.views.last_ballot import is_ballot_id, last_ballot
 
 WAS_CAST = {CheckBallotOutcome.COUNTED, CheckBallotOutcome.REPLACED}
@@ -52,6 +68,8 @@ class ReceiptPage(Page):
     fresh: bool
     """True for the ballot that this browser cast last. False for one that was typed in."""
     following: NextBallot | None
+    my_ballots: MyBallots | None = None
+    """All of the voter's ballots, if a fresh one is part of a set."""
     file: str
     """A fresh receipt's file, in base64."""
     is_form: bool
@@ -274,13 +292,25 @@ def _why_not_counted(checked: CheckedBallot) -> messages.MessageTexts:
 async def _render_receipt(
     ctx: RequestContext, ballot: SavedBallot, checked: CheckedBallot, *, fresh: bool
 ) -> Response:
+    details = await _read_if_possible(ctx, ballot.election)
+    title = details.definition.title if details else ""
+    my_ballots = None
+    following = None
+    if fresh and details and details.election.part_of:
+        my_ballots = await _read_my_ballots(ctx, ballot.election)
+        if my_ballots is None or my_ballots.due:  # in doubt, the page must not look like the last
+            set_name = details.election.part_of
+            following = NextBallot(set_name, f"/ballot?name={quote(set_name)}")
+    if fresh and following is None:
+        following = await next_ballot(ctx, ballot.election)
     receipt_page = ReceiptPage(
         ballot=ballot,
         receipt=checked.receipt,
         fresh=fresh,
-        following=await next_ballot(ctx, ballot.election) if fresh else None,
+        following=following,
+        my_ballots=my_ballots,
         file=b64encode(_receipt_bytes(ballot, checked)).decode() if fresh else "",
-        title=await _title_of(ctx, ballot.election),
+        title=title or ballot.election,
         # A fresh receipt may answer the ballot's form. Its language links must not repeat that.
         is_form=not fresh,
         path="/receipt" if fresh else "/check",
@@ -290,17 +320,24 @@ async def _render_receipt(
 
 async def _was_restored(ctx: RequestContext, name: str) -> bool:
     """Return whether a restore may have lost ballots, if the visitor can read the election now."""
-    try:
-        details = await ctx.site.elections.get(ctx.client, name)
-    except QuorateError:
-        return False
-    return details.election.HasField("restore")
+    details = await _read_if_possible(ctx, name)
+    return details is not None and details.election.HasField("restore")
 
 
-async def _title_of(ctx: RequestContext, name: str) -> str:
-    """Return an election's title, or its name if the visitor cannot read that now."""
+async def _read_if_possible(ctx: RequestContext, name: str) -> ElectionDetails | None:
+    """Return an election, or None if the visitor cannot read it now."""
     try:
-        details = await ctx.site.elections.get(ctx.client, name)
+        return await ctx.site.elections.get(ctx.client, name)
     except QuorateError:
-        return name
-    return details.definition.title or name
+        return None
+
+
+async def _read_my_ballots(ctx: RequestContext, part: str) -> MyBallots | None:
+    """Return the voter's ballots in the set of this part, if the nodes report them promptly."""
+    if ctx.session is None:
+        return None
+    try:
+        mine = await asyncio.wait_for(find_my_election(ctx, ctx.session, part), NEXT_S)
+    except (QuorateError, TimeoutError):
+        return None
+    return MyBallots.of(mine) if mine else None

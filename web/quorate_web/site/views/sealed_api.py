@@ -255,7 +255,21 @@ def _election_json(mine: MyElection) -> dict[str, object]:
             "needs_other_code": mine.needs_other_code,
             "read_token": to_base64(mine.read_token),
         }
+    if election.part_of:
+        ballots = [_set_ballot_json(ballot) for ballot in mine.set_ballots]
+        fields["set"] = {"title": mine.set_title, "ballots": ballots}
     return fields
+
+
+def _set_ballot_json(ballot: MyElection) -> dict[str, object]:
+    return {
+        "e": to_base64(ballot.election.sealed),
+        "title": ballot.election.title,
+        "is_open": ballot.election.state == ElectionState.OPEN,
+        "voted": ballot.voted,
+        "on_paper": ballot.on_paper,
+        "needs_other_code": ballot.needs_other_code,
+    }
 
 
 @page

@@ -1,0 +1,249 @@
+"""A member with one code casts all their ballots of a set of elections, on a phone."""
+
+from itertools import count
+from urllib.parse import urlencode
+
+import pytest
+from playwright.sync_api import expect
+
+from quorate_office.elections import corrections, manage
+from quorate_record.formats.definition import format_fingerprint
+from support.clubs.districts import KINDS, Union, part_names
+from support.clubs.electorates import HELD, PLAIN
+from support.pages.accessibility import barriers
+from support.pages.council import Council
+from support.pages.https import DOMAIN
+from support.pages.window import Window
+
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
+extended = pytest.mark.extended
+both_kinds = pytest.mark.parametrize("kind", KINDS.values(), ids=KINDS)
+ALL_CAST = "All your ballots are cast"
+_serials = count()
+
+
+class Congress:
+    """An announced set. The union's client lives in the council's thread."""
+
+    def __init__(self, council, union, kind):
+        self.council = council
+        self.union = union
+        self.kind = kind
+        self.name = f"Congress {next(_serials)}"
+        self.common, self.north, self.south = part_names(self.name)
+        self.do(union.announce, self.name, kind)
+
+    def do(self, step, *arguments, **options):
+        return self.council.office(lambda _: step(*arguments, **options))
+
+    def code(self, member):
+        return self.do(self.union.code_of, self.name, member)
+
+    def link(self, member):
+        fields = {"name": member, "code": self.code(member)}
+        if self.kind == PLAIN:
+            return f"/?link=1&{urlencode({'next': self.name})}#{urlencode(fields)}"
+        terms = self.do(self.union.client.find_set, self.name).terms
+        return f"/booth/?link=1#{urlencode(fields | {'e': format_fingerprint(terms.hash)})}"
+
+    def annul(self, part):
+        self.do(manage.annul, self.union.client, self.union.folder, part, "A name was missing.")
+
+    def cast_counts(self):
+        election_set = self.do(self.union.client.find_set, self.name, as_officer=True)
+        return [part.turnout.voted for part in election_set.parts]
+
+
+@pytest.fixture(scope="module")
+def council(tmp_path_factory):
+    hosts = (DOMAIN, f"n1.{DOMAIN}", f"n2.{DOMAIN}")
+    with Council(tmp_path_factory.mktemp("site"), 1, hosts=hosts) as running:
+        yield running
+
+
+@pytest.fixture(scope="module")
+def union(council, tmp_path_factory):
+    folder = tmp_path_factory.mktemp("office")
+    union = council.office(lambda client: Union(client, folder))
+    council.office(lambda _: union.enroll())
+    return union
+
+
+@pytest.fixture
+def congress(council, union, kind):
+    return Congress(council, union, kind)
+
+
+@pytest.fixture
+def phone(chromium, council):
+    """Opens an address on a new device."""
+    windows = []
+
+    def open_on_new_device(address, **shape):
+        windows.append(Window(chromium, council.site_urls[0], **shape))
+        return windows[-1].open(address)
+
+    yield open_on_new_device
+    for window in windows:
+        window.context.close()
+
+
+def sees(page, text, picture=""):
+    expect(page.locator("main")).to_contain_text(text, use_inner_text=True)
+    if picture:
+        assert barriers(page, f"set/{picture}", "phone") == []
+
+
+def review(page, choice):
+    page.get_by_role("radio", name=choice).check()
+    page.get_by_role("button", name="Check my ballot", exact=True).click()
+
+
+def vote(page, choice):
+    review(page, choice)
+    page.get_by_role("button", name="Cast my ballot", exact=True).click()
+
+
+def label(kind):
+    return "plain" if kind == PLAIN else "secret"
+
+
+@both_kinds
+def test_one_link_leads_through_both_ballots(congress, phone, kind):
+    page = phone(congress.link("Ada"))
+    sees(page, "Ballot 1 of 2", f"{label(kind)} first")
+    vote(page, "Ann")
+    sees(page, "Ballot 1 of 2 is cast", f"{label(kind)} between")
+    page.click("#next")
+    sees(page, "Who shall be the North's delegate?", f"{label(kind)} second")
+    sees(page, "Ballot 2 of 2")
+    expect(page.locator("main")).not_to_contain_text("cast earlier")
+    vote(page, "Ned")
+    sees(page, ALL_CAST, f"{label(kind)} last")
+    expect(page.locator("#next")).to_have_count(0)
+    assert congress.cast_counts() == [1, 1, 0]
+
+    again = phone(congress.link("Ada"))
+    sees(again, ALL_CAST, f"{label(kind)} again")
+
+
+@extended
+@both_kinds
+def test_member_who_stopped_goes_on_with_a_typed_code_on_another_device(congress, phone, kind):
+    congress.do(congress.union.vote, congress.common, "Eli")
+    page = phone("/")
+    page.fill("#code", congress.code("Eli").lower())
+    page.click("#entrance [type=submit]")
+    expect(page.locator(".cards h3")).to_have_text([congress.name])
+    sees(page, "Ballots cast: 1 of 2", f"{label(kind)} list")
+    page.click(".cards .button")
+    sees(page, "Ballot 2 of 2", f"{label(kind)} resumed")
+    sees(page, "You go on after a ballot that was cast earlier.")
+    vote(page, "Sam")
+    sees(page, ALL_CAST)
+    assert congress.cast_counts() == [1, 0, 1]
+
+
+@extended
+@pytest.mark.parametrize("kind", [PLAIN])
+def test_both_ballots_need_no_script_even_if_the_login_ends_between(congress, phone):
+    page = phone("/", java_script_enabled=False)
+    page.fill("#code", congress.code("Bo"))
+    page.click("#entrance [type=submit]")
+    page.click(".cards .button")
+    vote(page, "Ann")
+    page.click("#next")
+    page.get_by_role("radio", name="Nia").check()
+    page.context.clear_cookies()
+    page.get_by_role("button", name="Check my ballot").click()
+    page.fill("#code", congress.code("Bo"))
+    page.click("#entrance [type=submit]")
+    page.get_by_role("button", name="Cast my ballot").click()
+    sees(page, ALL_CAST)
+    assert congress.cast_counts() == [1, 1, 0]
+
+
+@extended
+@both_kinds
+def test_replaced_code_casts_the_rest_and_the_old_one_says_so(congress, phone, kind):
+    union = congress.union
+    old_link = congress.link("Cal")
+    congress.do(union.vote, congress.common, "Cal")
+    congress.do(corrections.replace_code, union.client, union.codes, congress.name, "Cal")
+    sees(phone(old_link), "Your code was replaced.", f"{label(kind)} replaced")
+
+    page = phone(congress.link("Cal"))
+    sees(page, "Ballot 2 of 2")
+    vote(page, "Nia")
+    sees(page, ALL_CAST)
+    sees(phone(old_link), ALL_CAST)
+
+
+@extended
+@both_kinds
+def test_annulled_ballot_leads_on_to_the_other_and_is_then_left_out(congress, phone):
+    congress.do(congress.union.vote, congress.common, "Ada")
+    page = phone(congress.link("Di"))
+    review(page, "Ann")
+    page.get_by_role("button", name="Cast my ballot").wait_for()
+    congress.annul(congress.common)
+    page.get_by_role("button", name="Cast my ballot").click()
+    sees(page, "annulled")
+    page.click("#next")
+    vote(page, "Ned")
+    expect(page.locator(".success h1")).to_contain_text("Your ballot is")
+
+    later = phone(congress.link("Gus"))
+    sees(later, "Who shall be the South's delegate?")
+    expect(later.locator(".step")).to_have_count(0)
+
+
+@extended
+@both_kinds
+def test_second_ballot_needs_no_login_after_the_web_server_has_died(council, congress, phone):
+    page = phone(congress.link("Flo"))
+    vote(page, "Ben")
+    sees(page, "Ballot 1 of 2 is cast")
+    for dead in council.site_urls[:2]:
+        page.route(f"{dead}/**", lambda route: route.abort())
+    page.click("#next")
+    vote(page, "Sal")
+    sees(page, ALL_CAST)
+    assert congress.cast_counts() == [1, 0, 1]
+
+
+@extended
+@pytest.mark.parametrize("kind", [HELD])
+def test_shared_device_keeps_neither_ballot(congress, phone):
+    page = phone(congress.link("Hal"))
+    review(page, "Ann")
+    page.check("[name=shared]")
+    page.get_by_role("button", name="Cast my ballot").click()
+    sees(page, "Save my ballot file", "shared")
+    page.click("#next")
+    review(page, "Sal")
+    expect(page.locator("[name=shared]")).to_be_checked()
+    page.get_by_role("button", name="Cast my ballot").click()
+    sees(page, ALL_CAST)
+    assert page.evaluate("Object.keys(localStorage)") == []
+
+
+@extended
+@pytest.mark.parametrize("kind", [HELD])
+def test_booth_shows_no_ballot_that_the_fingerprint_does_not_cover(council, union, congress, phone):
+    other = Congress(council, union, HELD)
+    _, _, other_fingerprint = other.link("Ada").partition("&e=")
+    link, _, _ = congress.link("Ada").partition("&e=")
+    sees(phone(f"{link}&e={other_fingerprint}"), "This is not the election on your letter")
+
+    # A server answers with the hashes that fit the fingerprint, and then offers other ballots.
+    def with_other_hashes(route):
+        answer = route.fetch(url=route.request.url.replace(DOMAIN, "127.0.0.1")).json()
+        parts = other.do(union.client.find_set, other.name).terms.parts
+        answer["set"]["hashes"] = [part.as_json()["definition"] for part in parts]
+        route.fulfill(json=answer)
+
+    page = phone("/about")
+    page.route(f"{council.site_urls[0]}/sealed/challenge", with_other_hashes)
+    page.goto(f"{council.site_urls[0]}{link}&e={other_fingerprint}")
+    sees(page, "This is not the election on your letter")

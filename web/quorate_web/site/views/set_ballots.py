@@ -1,0 +1,43 @@
+"""A member's way through their ballots in a set of elections, if those are not sealed."""
+
+from dataclasses import dataclass
+
+from starlette.responses import Response
+
+from quorate_client import ElectionState, MyBallots
+from quorate_web.server import messages
+from quorate_web.server.page import Page
+from quorate_web.server.request import RequestContext, redirect
+from quorate_web.site.views.last_ballot import has_voted_here
+
+
+@dataclass(frozen=True, kw_only=True)
+class AllCastPage(Page):
+    """What a member finds who comes back after their last ballot."""
+
+    template = "all_cast.html"
+
+    my_ballots: MyBallots
+    advice: messages.MessageTexts
+
+
+def go_on(ctx: RequestContext, my_ballots: MyBallots) -> Response:
+    """Lead to the ballot that is due, or else say why none is.
+
+    Each ballot has its own address, or Back would fill one in with the choices of another.
+    """
+    if my_ballots.due:
+        return redirect("/ballot", name=my_ballots.due[0].election.name)
+    if my_ballots.left:
+        return ctx.show_message(*messages.CODE_REPLACED, status=409)
+
+    own = [ballot for ballot in my_ballots.ballots if not ballot.needs_other_code]
+    is_open = any(ballot.election.state == ElectionState.OPEN for ballot in my_ballots.ballots)
+    if my_ballots.are_all_cast and (is_open or not own):
+        is_from_here = any(has_voted_here(ctx, ballot) for ballot in my_ballots.ballots)
+        advice = () if is_from_here else messages.cast_elsewhere(ctx.site.settings.contact)
+        return ctx.render_page(AllCastPage(my_ballots=my_ballots, advice=advice))
+    if not own:
+        return ctx.ask_for_own_code(election=my_ballots.name)
+    uncast = [ballot for ballot in own if not ballot.voted]
+    return redirect("/ballot", name=(uncast or own)[0].election.name)
