@@ -60,6 +60,13 @@ def election_or_set(client: Client, name: str) -> Election:
         raise
 
 
+def standing_names(client: Client, name: str) -> list[str]:
+    """Return the names of a set's parts that are not annulled, or else this name alone."""
+    election_set = find_whole(client, name)
+    parts = election_set.standing if election_set else []
+    return [part.name for part in parts] or [name]
+
+
 def is_whole_set(election: Election) -> bool:
     """Return whether this stands for a set, as `ElectionSet.as_election` makes it."""
     return bool(election.part_of) and election.part_of == election.name

@@ -41,6 +41,8 @@ ABSENCE = "call_for_proxies", "send_apologies", "follow_instructions", "end_meet
 """Every eighth seed from 1000 begins with these. Tests pin the stories of lower seeds."""
 NOMINATIONS = "elect_nominees"
 """Every fourth seed from 1001 begins with this."""
+DISTRICTS = "elect_by_district"
+"""Every fourth seed from 1003 begins with this."""
 
 
 class ViolationError(AssertionError):
@@ -139,6 +141,8 @@ class Lifecycle(RuleBasedStateMachine):
                 self._take(Step(name, number + position, mishap))
         if SeededProvider.seed >= 1000 and SeededProvider.seed % 4 == 1:
             self._take(Step(NOMINATIONS, number + 1, self._search.mishap))
+        if SeededProvider.seed >= 1000 and SeededProvider.seed % 4 == 3:
+            self._take(Step(DISTRICTS, number + 1, self._search.mishap))
 
     @rule(name=NAMES, number=NUMBERS)
     def step(self, name, number):

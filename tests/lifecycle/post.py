@@ -184,7 +184,7 @@ class Post:
             subject = _english_subject(mail)
             if self._read_if_notification(address, subject, text_of(mail)):
                 continue
-            person = self._reader_of(address, mail)
+            person = self.reader_of(address, mail)
             if subject.startswith(("Call for nominations: ", "Your nomination: ")):
                 self._keep_nomination_link(person, subject, mail)
                 continue
@@ -205,7 +205,7 @@ class Post:
             return True
         return is_site_alert(address, text) or subject.startswith(_PAPER_ALERTS)
 
-    def _reader_of(self, address, mail):
+    def reader_of(self, address, mail):
         """Return the one person at an address whom a mail greets."""
         text = text_of(mail)
         language = mail["Content-Language"]

@@ -13,6 +13,7 @@ from lifecycle import (
     test_bylaws,
     test_committees,
     test_disclosures,
+    test_districts,
     test_follow_ups,
     test_nominations,
     test_remarks,
@@ -20,7 +21,7 @@ from lifecycle import (
     test_sign_in,
     test_wrong_clock,
 )
-from lifecycle.machine import ABSENCE, NOMINATIONS, explore, has_bylaws, kind_of_story
+from lifecycle.machine import ABSENCE, DISTRICTS, NOMINATIONS, explore, has_bylaws, kind_of_story
 from lifecycle.script import ELECTORATES, OFFLINE_VOTES, OLD_ROLL, Step, found, parse_steps
 from lifecycle.steps import SCRIPTED
 from lifecycle.story import KINDS, OUTAGES, Failure
@@ -75,9 +76,10 @@ def test_a_high_seed_begins_with_absent_members(monkeypatch):
 @pytest.mark.long
 @pytest.mark.extended
 @pytest.mark.timeout(900)
-def test_a_high_seed_begins_with_nominations(monkeypatch):
+@pytest.mark.parametrize(("seed", "step"), [(1001, NOMINATIONS), (1003, DISTRICTS)])
+def test_a_high_seed_begins_with_nominations_or_districts(monkeypatch, seed, step):
     monkeypatch.setattr("lifecycle.machine.DRAWS", 2)
-    _play(1001, 1, {1001: NOMINATIONS})
+    _play(seed, 1, {seed: step})
 
 
 def _play(seed, nodes, kinds):
@@ -111,7 +113,7 @@ def test_the_gate_takes_every_kind_of_step_and_mishap():
     for steps, _ in stories_with_kinds.values():
         written_steps += steps
     stories = test_wrong_clock.STORIES | test_remarks.STORIES | test_follow_ups.STORIES
-    for steps in stories.values():
+    for steps in (stories | test_districts.STORIES).values():
         written_steps += steps
     assert scripted <= {step.name for step in written_steps}
 

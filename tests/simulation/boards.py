@@ -32,7 +32,7 @@ from support.state.electorate_state import announcing, entry, with_login
 
 DIRECTORS = (1, 2, 3)
 LATECOMER = 4
-_YEAR_US = 365 * 86_400 * 1_000_000  # beyond every wrong clock
+YEAR_US = 365 * 86_400 * 1_000_000  # beyond every wrong clock
 _NOT_YET = (Outcome.MALFORMED, Outcome.ELECTION_OPEN)
 """An older format is in use, or the nodes have yet to count."""
 
@@ -107,7 +107,7 @@ class SimBoards:
             name,
             QUESTIONS[:1],
             groups=() if is_named else (commands.GROUP,),
-            ends_us=self._requests.now_us() + _YEAR_US,
+            ends_us=self._requests.now_us() + YEAR_US,
             audience="members",
             codes="election",
             close_by_hand=True,

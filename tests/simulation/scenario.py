@@ -40,6 +40,8 @@ ELECTORATES_EVERY = 8  # from seed 2 on
 BYLAWS_EVERY = 8  # from seed 2 on
 BOARDS_EVERY = 8  # from seed FIRST_WITH_BOARDS on
 FIRST_WITH_BOARDS = 101
+DISTRICTS_EVERY = 8  # from seed FIRST_WITH_DISTRICTS on
+FIRST_WITH_DISTRICTS = 1003
 WRONG_CLOCK_EVERY = 11
 
 
@@ -93,6 +95,7 @@ def _run(seed: int, size: int, began: float, *, keep_trace: bool, until: str) ->
         with_desks=with_desks,
         with_electorates=seed % ELECTORATES_EVERY == 2,
         with_boards=seed in range(FIRST_WITH_BOARDS, seed + 1, BOARDS_EVERY),
+        with_districts=seed in range(FIRST_WITH_DISTRICTS, seed + 1, DISTRICTS_EVERY),
         with_bylaws=seed % BYLAWS_EVERY == 2,
         with_wrong_clock=seed % WRONG_CLOCK_EVERY == 0,
     )

@@ -14,6 +14,7 @@ from simulation.boards import SimBoards
 from simulation.client_requests import Requests
 from simulation.clients import Clients
 from simulation.desks import SimulatedStore
+from simulation.districts import SimDistricts
 from simulation.electorates import SimElectorates
 from simulation.history import History
 from simulation.leavers import Leavers
@@ -38,6 +39,7 @@ class Workload:
         with_desks: whether desks use the officers' store.
         with_electorates: whether elections with their own electorates are held too.
         with_boards: whether a board of named voters takes decisions too.
+        with_districts: whether sets of elections are announced too.
         with_bylaws: whether one officer asks the questions that bylaws demand.
         with_wrong_clock: whether all machines have a wrong time for a while.
     """
@@ -53,6 +55,7 @@ class Workload:
         with_desks: bool = False,
         with_electorates: bool = False,
         with_boards: bool = False,
+        with_districts: bool = False,
         with_bylaws: bool = False,
         with_wrong_clock: bool = False,
     ) -> None:
@@ -67,6 +70,7 @@ class Workload:
         self._with_wrong_clock = with_wrong_clock
         self._with_bylaws = with_bylaws
         self._with_boards = with_boards
+        self._with_districts = with_districts
 
     async def run(self, until: float) -> None:
         """Work until then, and until all is answered or given up."""
@@ -88,6 +92,8 @@ class Workload:
             clients.append(SimElectorates(self._requests, self._history, self._rng).work())
         if self._with_boards:
             clients.append(SimBoards(self._requests, self._history, self._rng).work())
+        if self._with_districts:
+            clients.append(SimDistricts(self._requests, self._history, self._rng).work())
         if self._with_wrong_clock:
             clients.append(self.wrong_clock.work())
         tasks = [self._loop.create_task(client) for client in clients]

@@ -28,7 +28,7 @@ from quorate_cli.output.ballots import file_named_after
 from quorate_cli.output.console import command_line
 from quorate_cli.output.outcomes import Deleted
 from quorate_cli.output.progress import download_progress, electorate_progress
-from quorate_client import LocalError, NotFound, SealedElection
+from quorate_client import ElectionSet, LocalError, NotFound, SealedElection
 from quorate_client.files.io import read_file_or_pipe
 from quorate_client.keys import load_private_keys
 from quorate_client.sync import download_record
@@ -43,7 +43,7 @@ from quorate_record.evidence import MAX_BYTES as MAX_EVIDENCE_BYTES
 from quorate_record.formats import archive
 from quorate_record.formats.archive import MAX_BYTES as MAX_RECORD_BYTES
 from quorate_record.formats.archive import SUFFIX
-from quorate_record.formats.definition import HASH_BYTES, parse_fingerprint
+from quorate_record.formats.definition import HASH_BYTES, format_fingerprint, parse_fingerprint
 
 app = typer.Typer(help="Download or witness the record of a sealed election.")
 
@@ -80,13 +80,60 @@ def fetch(  # noqa: PLR0913 - one argument per option
     """
     if key is not None:
         settings.readers.extend(_signing_keys(key, words_from))
-    election = _require_sealed_election(settings, name, fingerprint)
+    try:
+        election = _require_sealed_election(settings, name, fingerprint)
+    except NotFound:
+        with settings.query_client() as client:
+            election_set = client.find_set(name)
+        if election_set is None or election_set.name != name or not election_set.terms.is_sealed:
+            raise
+        if target is not None:
+            raise typer.BadParameter("each ballot has its own record; leave out --output") from None
+        _fetch_set(settings, election_set, fingerprint)
+        return
     path = target or file_named_after(election.definition, SUFFIX)
+    document, lines = _download(settings, name, election, path)
+    lines.append("to audit it, with the fingerprint from a voter's letter:")
+    lines.append(f"  {command_line('quorate', 'audit', str(path))} --fingerprint FINGERPRINT")
+    console.print_result(document, *lines, as_json=settings.json)
+
+
+def _fetch_set(settings: Settings, election_set: ElectionSet, fingerprint: str | None) -> None:
+    """Download each part's record. A voter's letter has the fingerprint that covers them all."""
+    terms = election_set.terms
+    if fingerprint is not None and not terms.hash.startswith(parse_fingerprint(fingerprint)):
+        raise LocalError(f"{election_set.name} has another fingerprint; check what you typed")
+    documents = list[dict[str, object]]()
+    lines = list[str]()
+    paths = set[Path]()
+    announced = {part.name for part in election_set.parts}
+    for number, part in enumerate(terms.parts, 1):
+        if part.name not in announced:
+            continue
+        part_fingerprint = format_fingerprint(part.definition_hash)
+        election = _require_sealed_election(settings, part.name, part_fingerprint)
+        path = file_named_after(election.definition, SUFFIX)
+        if path in paths:  # long names are cut
+            path = path.with_stem(f"{path.stem}-{number}")
+        paths.add(path)
+        document, fetched = _download(settings, part.name, election, path)
+        documents.append(document | {"election": part.name})
+        audit_words = ("quorate", "audit", str(path), "--fingerprint", part_fingerprint)
+        lines += [*fetched, f"  to audit it: {command_line(*audit_words)}"]
+    set_fingerprint = format_fingerprint(terms.hash)
+    lines.append(f"These fingerprints follow from the one on a voter's letter: {set_fingerprint}")
+    console.print_result({"e": set_fingerprint, "parts": documents}, *lines, as_json=settings.json)
+
+
+def _download(
+    settings: Settings, name: str, election: SealedElection, path: Path
+) -> tuple[dict[str, object], list[str]]:
+    """Save a record, and return the report for programs and for people."""
     with download_progress(shown=not settings.json) as progress, settings.client() as client:
         size = client.fetch_record(election.definition.e, path, progress=progress)
         agreeing_nodes = client.compare_record(election.definition.e, path)
     is_majority = agreeing_nodes >= election.definition.majority
-    document = {
+    document: dict[str, object] = {
         "alike": agreeing_nodes,
         "most": is_majority,
         "file": str(path),
@@ -100,10 +147,7 @@ def fetch(  # noqa: PLR0913 - one argument per option
     lines = [f"fetched: {path} ({size:,} bytes), the same at {agreeing_nodes} of {nodes} nodes"]
     if not is_majority:
         lines.append("That is not a majority. Trustees must not open this copy; fetch it again.")
-    audit_command = command_line("quorate", "audit", str(path))
-    lines.append("to audit it, with the fingerprint from a voter's letter:")
-    lines.append(f"  {audit_command} --fingerprint FINGERPRINT")
-    console.print_result(document, *lines, as_json=settings.json)
+    return document, lines
 
 
 @app.command()

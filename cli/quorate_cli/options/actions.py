@@ -81,8 +81,13 @@ def offer_correction_mail(settings: Settings, name: str) -> None:
     """Name the command that tells the voters of a withdrawal or a notice. A meeting needs none."""
     # The action has succeeded, so a failure here must not become the command's error.
     with suppress(QuorateError), settings.client() as client:
-        if settings.json or client.get_election(name).meeting:
+        if settings.json:
             return
-        arguments = console.with_names(settings.flags(), name)
+        from quorate_office.election_sets import election_or_set  # noqa: PLC0415 - rarely needed
+
+        election = election_or_set(client, name)
+        if election.meeting:
+            return
+        arguments = console.with_names(settings.flags(), election.part_of or name)
         command = command_line("quorate", "mail", "correction", *arguments)
         console.print_note(f"Tell the voters: {command}")

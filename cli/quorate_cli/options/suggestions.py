@@ -41,7 +41,8 @@ def suggesting(typed: object, profile: Callable[[], Profile], access: Access) ->
         kind = _missing_kind(error)
         if kind is not None and isinstance(typed, str):
             with suppress(QuorateError):  # the first error is then raised unchanged
-                if not _explain_removal(error, typed, profile(), access):
+                is_removed = _explain_removal(error, typed, profile(), access)
+                if not is_removed and not _explain_set(error, typed, profile(), access):
                     names = _visible_names(profile(), access, kind)
                     _add_suggestions(error, kind, typed, names)
         raise
@@ -59,6 +60,19 @@ def _explain_removal(error: QuorateError, name: str, profile: Profile, access: A
             f"there is no election {removal.name!r} any more: it was annulled before anybody "
             f"voted: {removal.annulled_because}"
         )
+    error.args = (f"rejected ({message})" if isinstance(error, Rejected) else message,)
+    return True
+
+
+def _explain_set(error: QuorateError, name: str, profile: Profile, access: Access) -> bool:
+    """If it is a set, which this command does not take, name its parts, and return true."""
+    with Client(profile, timeout_s=_TIMEOUT_S) as client:
+        client.use_read_token(access.read_token)
+        election_set = client.find_set(name)
+    if election_set is None or election_set.name != name or not election_set.parts:
+        return False
+    parts = ", ".join(repr(part.name) for part in election_set.parts)
+    message = f"{name!r} has several ballots, and this is done for one of them: {parts}"
     error.args = (f"rejected ({message})" if isinstance(error, Rejected) else message,)
     return True
 
@@ -108,7 +122,9 @@ def _election_names(client: Client, voters: list[VoterKey]) -> dict[str, str]:
         elections += [entry.election for entry in entries]
     by_title = {election.title.casefold(): election.name for election in elections}
     by_name = {election.name.casefold(): election.name for election in elections}
-    return by_title | by_name
+    sets = {election.part_of.casefold(): election.part_of for election in elections}
+    sets.pop("", None)
+    return by_title | by_name | sets
 
 
 def _add_suggestions(error: QuorateError, kind: str, typed: str, names: Mapping[str, str]) -> None:

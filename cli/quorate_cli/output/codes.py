@@ -8,7 +8,8 @@ from quorate_client import Client
 from quorate_counting.display import quoted
 from quorate_counting.formats.model import listing
 from quorate_office.elections.corrections import NewCode
-from quorate_office.roll.electorates.announced import Replaced
+from quorate_office.roll.electorates.announced import Electorate, Replaced
+from quorate_office.roll.electorates.sets import OtherBallots, SetElectorate
 from quorate_office.roll.electorates.upkeep import Renewal
 from quorate_office.roll.latecomers import kept_ballots
 
@@ -55,9 +56,25 @@ def _command(*words: str, names: list[str]) -> str:
     return command_line("quorate", *words, *with_names([], *names))
 
 
-def warn_of_kept_ballots(client: Client, login: str) -> None:
-    """Name the ballots that a member has in elections for other groups than theirs."""
-    names = [quoted(election.name) for election in kept_ballots(client, login)]
+def warn_of_kept_ballots(client: Client, login: str, *, outside: Electorate | None = None) -> None:
+    """Name the ballots that a member has in elections for other groups than theirs.
+
+    Those in the set `outside` are left out, since admitting the member may block them.
+    """
+    skipped = outside.name if isinstance(outside, SetElectorate) else None
+    kept = [election for election in kept_ballots(client, login) if election.part_of != skipped]
+    _warn_of_kept(login, [election.name for election in kept])
+
+
+def print_other_ballots(login: str, others: OtherBallots) -> None:
+    """Say what has become of a member's ballots in the other groups' parts of a set."""
+    for name in others.blocked:
+        console.print_note(f"note: {login} can no longer vote in {quoted(name)}")
+    _warn_of_kept(login, others.kept)
+
+
+def _warn_of_kept(login: str, elections: Iterable[str]) -> None:
+    names = [quoted(election) for election in elections]
     if names:
         console.warn(
             f"{login} keeps their ballot in {', '.join(names)}, though they are in another group "

@@ -54,6 +54,7 @@ _QUORUM_NOUNS = {
     "represented": ("present or represented", "votes present or represented"),
 }
 """For each thing that a quorum can count: the noun for its heads, and that for its weight."""
+NOT_SEALED = "not sealed: anyone who runs a node or has its disk can find out who voted what"
 
 
 def describe_named_voter(display_name: str, login_id: str) -> str:
@@ -65,6 +66,12 @@ def describe_named_voter(display_name: str, login_id: str) -> str:
 
 def definition_lines(definition: Definition, voters: Sequence[str] = ()) -> Iterator[str]:
     """Yield the lines that describe a plain definition and its named voters, without its name."""
+    yield from heading_lines(definition, voters)
+    yield from ballot_lines(definition)
+
+
+def heading_lines(definition: Definition, voters: Sequence[str] = ()) -> Iterator[str]:
+    """Yield those of `definition_lines` that stand above the ballot."""
     opens = "as soon as it is announced"
     if definition.opens_us:
         opens = format_time(from_microseconds(definition.opens_us))
@@ -78,7 +85,6 @@ def definition_lines(definition: Definition, voters: Sequence[str] = ()) -> Iter
     yield f"  ends     {format_time(from_microseconds(definition.ends_us))}"
     for rule in rule_lines(definition):
         yield f"  note     {rule}"
-    yield from ballot_lines(definition)
 
 
 def _voter_lines(voters: Sequence[str]) -> list[str]:
@@ -383,6 +389,8 @@ def summary_json(election: Election) -> dict[str, object]:
         document["paper"] = _paper_json(election)
     if election.close_when_all_voted:
         document["all_voted"] = election.all_voted
+    if election.part_of not in {"", election.name}:
+        document["part_of"] = election.part_of
     return document
 
 
@@ -458,6 +466,8 @@ def election_rows(
     yield "election", election.name
     if definition.title != election.name:
         yield "title", definition.title
+    if election.part_of:
+        yield "part of", election.part_of
     if election.sealed:
         yield "fingerprint", format_fingerprint(election.sealed)
     yield "state", state_of(election) + _paper_suffix(election)

@@ -195,11 +195,11 @@ def _result_json(publication: Publication) -> dict[str, object]:
     return {"result": committed | {"questions": decided}, "committed_result": committed}
 
 
-def write_csv(publication: Publication) -> bytes:
+def write_csv(publication: Publication, *further_parts: Publication) -> bytes:
     """Return the CSV in UTF-8, with the byte order mark that spreadsheets need.
 
     `question`, `round` and `choice` are empty in rows that belong to no single one. `elected` is
-    the position among the winners, from 1.
+    the position among the winners, from 1. The `further_parts` of a set follow in the same table.
     """
     output = io.StringIO(newline="")
     writer = csv.writer(output)
@@ -209,12 +209,13 @@ def write_csv(publication: Publication) -> bytes:
         cells = (question_id, text, row.round, row.what, row.choice, row.amount, row.elected)
         writer.writerow(map(_escape_cell, cells))
 
-    for question, result in publication.counted:
-        text = " ".join(question.text.split())
-        for row in _question_rows(publication, question, result):
-            write_row(question.id, text, row)
-    for row in _election_rows(publication):
-        write_row("", publication.title, row)
+    for part in (publication, *further_parts):
+        for question, result in part.counted:
+            text = " ".join(question.text.split())
+            for row in _question_rows(part, question, result):
+                write_row(question.id, text, row)
+        for row in _election_rows(part):
+            write_row("", part.title, row)
     return output.getvalue().encode("utf-8-sig")
 
 

@@ -39,6 +39,7 @@ from quorate_office.roll.directory import Directory
 from quorate_office.roll.plan import Plan, compare
 from quorate_office.sealed import setups
 from quorate_office.sealed.election_files import (
+    announced_names,
     file_for,
     load_setup,
     save_election,
@@ -97,7 +98,7 @@ def draft_secret_ballot(client: Client, folder: Path, *, language: str = SOURCE_
     """
     with _sample_roll(client, folder):
         elections = client.list_elections(page_size=_PAGE_SIZE, past_decisions=False)
-        taken = {election.name for election in elections}
+        taken = announced_names(elections)
         if drafts := _secret_drafts(folder, taken):
             return drafts[0].file
         gettext = translations(language).gettext
@@ -188,7 +189,7 @@ def end(client: Client, folder: Path) -> None:
         if _is_practice_draft(client, draft.name):
             _check_action(client.drop_draft(draft.name, replaces=draft.definition_hash).outcome)
     elections = client.list_elections(page_size=_PAGE_SIZE, past_decisions=False)
-    for setup in _secret_drafts(folder, {election.name for election in elections}):
+    for setup in _secret_drafts(folder, announced_names(elections)):
         _check_action(setups.thaw(client, setup, discard=True).outcome)
     for election in elections:
         if is_practice(election.groups) and election.state != ElectionState.ANNULLED:

@@ -4,6 +4,7 @@ The repeat is a draft like any other, so it is opened with the usual checks, and
 gets a new key. Its name and dates follow from the first election, so every step is safe to repeat.
 """
 
+from contextlib import suppress
 from dataclasses import replace
 from itertools import count
 from pathlib import Path
@@ -13,8 +14,10 @@ from quorate_client import (
     ActionOutcome,
     Client,
     ElectionDetails,
+    ElectionSet,
     ElectionState,
     LocalError,
+    NotFound,
     SealedElection,
     SealedStage,
     WrittenElection,
@@ -24,9 +27,11 @@ from quorate_common.files.parsing import parse_toml
 from quorate_counting.decision import with_candidates
 from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
+from quorate_office.election_sets import election_or_set, find_set
 from quorate_office.election_toml import format_election_file
 from quorate_office.elections import drafting, manage
 from quorate_office.elections.runoff import sealed_terms
+from quorate_office.elections.set_drafts import join_definitions
 from quorate_office.i18n import LANGUAGES
 from quorate_office.letters.wording import Wording
 from quorate_office.mail.audience import require_restored
@@ -36,7 +41,9 @@ from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.named_voters import require_election_voters
 from quorate_office.sealed.election_files import file_for, load_setup
 from quorate_office.sealed.restored import REASON
+from quorate_office.sealed.set_definitions import read_definitions
 from quorate_proto.signing.confusables import MAX_NAME_BYTES
+from quorate_proto.signing.encoding import from_json
 from quorate_proto.v1.election_pb2 import Election
 
 DAY_US = 86_400_000_000
@@ -48,7 +55,7 @@ _SUFFIX_BYTES = 8
 
 
 class Repeat(NamedTuple):
-    """The repeat of an election. `file` is the name of a sealed one's file."""
+    """The repeat of an election. `file` is its file's name, if it is sealed or a set."""
 
     name: str
     is_announced: bool = False
@@ -92,14 +99,17 @@ def hold_again(client: Client, folder: Path, name: str) -> Repeat:
     It has the same ballot, rules and voters, without the candidates who had withdrawn. Raises
     NotFound and LocalError.
     """
-    details = client.get_election_details(name)
-    first = details.election
+    election_set = find_set(client, name)
+    first = client.get_election(name) if election_set is None else election_set.as_election()
+    name = first.name
     require_restored(first)
-    sealed = client.get_sealed_election(name, e=first.sealed) if first.sealed else None
-    if first.meeting or (first.state in RUNNING and not is_stranded(sealed)):
+    parts = [first] if election_set is None else election_set.parts
+    originals = [_read_original(client, part) for part in parts]
+    was_stranded = any(is_stranded(sealed) for _, sealed in originals)
+    if first.meeting or (first.state in RUNNING and not was_stranded):
         problem = f"{name} is still open, or is a meeting's vote; it cannot be held again here"
         raise local_error(problem, code="repeat-not-due", name=name)
-    if is_stranded(sealed):
+    if was_stranded:
         manage.annul(client, folder, name, REASON)
     if existing := find_repeat(client, folder, first):
         return existing
@@ -107,16 +117,44 @@ def hold_again(client: Client, folder: Path, name: str) -> Repeat:
     voters = require_election_voters(client, name) if first.named_voters else ()
     wording = Wording(Organisation.load(folder).language)
     repeat = _next_repeat(client, folder, first, wording)
-    first_title = details.definition.title
+    details, sealed = originals[0]
+    first_title = details.definition.title if election_set is None else election_set.terms.title
     title = repeat.name if sealed else _shortened(wording.plain("repeat.title", title=first_title))
-    definition = replace(_definition(client, details, sealed), title=title)
+    definitions = [_definition(client, *original) for original in originals]
+    if election_set is None:
+        written = WrittenElection("", replace(definitions[0], title=title), voters=voters)
+    else:
+        written = join_definitions(title, definitions + _removed_parts(folder, election_set))
     subject = wording.plain("repeat.subject", title=first_title)
     text = wording.plain("repeat.text", title=first_title)
     with MailQueue.open(folder) as queue:
         queue.set_words(repeat.name, Kind.INVITATION, subject[:MAX_SUBJECT_CHARS], text)
     terms = None if sealed is None else sealed_terms(sealed.definition)
-    _save(client, folder, WrittenElection(repeat.name, definition, terms, voters=voters))
+    _save(client, folder, replace(written, name=repeat.name, sealed=terms))
     return repeat
+
+
+def _removed_parts(folder: Path, election_set: ElectionSet) -> list[Definition]:
+    """Return the plain parts that the cluster lacks, since they were annulled without a ballot."""
+    stored = read_definitions(folder, election_set)
+    if stored is None or election_set.terms.is_sealed:
+        return []
+    present = {part.name for part in election_set.parts}
+    parts = zip(election_set.terms.parts, stored.parts, strict=True)
+    return [
+        Definition.from_json(from_json(written))
+        for part, written in parts
+        if part.name not in present
+    ]
+
+
+def _read_original(
+    client: Client, election: Election
+) -> tuple[ElectionDetails, SealedElection | None]:
+    details = client.get_election_details(election.name)
+    if not election.sealed:
+        return details, None
+    return details, client.get_sealed_election(election.name, e=election.sealed)
 
 
 def _shortened(text: str, room: int = 0) -> str:
@@ -135,11 +173,13 @@ def _next_repeat(client: Client, folder: Path, first: Election, wording: Wording
     name = stem
     numbers = count(2)
     while True:
-        namesake = drafting.election_or_empty(client, name)
+        namesake = Election()
+        with suppress(NotFound):
+            namesake = election_or_set(client, name)
         if not namesake.name or namesake.announce_time.ToMicroseconds() > restored_us:
             break
         name = f"{stem}-{next(numbers)}"
-    file = file_for(folder, name).name if first.sealed else ""
+    file = file_for(folder, name).name if first.sealed or first.part_of else ""
     return Repeat(name, is_announced=bool(namesake.name), file=file)
 
 
@@ -175,8 +215,10 @@ def _without_withdrawn(details: ElectionDetails, question: Question) -> Question
 
 def _save(client: Client, folder: Path, written: WrittenElection) -> None:
     name = written.name
-    if written.sealed is not None:
-        text = format_election_file(name, written.definition, written.sealed, written.voters)
+    if written.sealed is not None or written.is_set:
+        text = format_election_file(
+            name, written.definition, written.sealed, written.voters, written.question_groups
+        )
         table = parse_toml(text)
         try:
             drafting.save_sealed(client, folder, written, table)

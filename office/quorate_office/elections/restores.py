@@ -8,10 +8,12 @@ from typing import NamedTuple
 
 from quorate_client import ActionResult, Client, ElectionState
 from quorate_common.data_format import DataFormat
+from quorate_office.election_sets import election_or_set, is_part, join_parts, standing_names
 from quorate_office.elections.repeating import RUNNING, Repeat, find_repeat, is_stranded
 from quorate_office.mail.audience import identity_of
 from quorate_office.mail.queue import Kind, MailQueue, State
 from quorate_office.sealed.restored import REASON, held_elections
+from quorate_office.sealed.setups import find_sealed
 from quorate_proto.v1.election_pb2 import Election, Restore
 
 
@@ -95,11 +97,13 @@ def affected_by(client: Client, restores: Sequence[Restore]) -> list[Election]:
         for election in client.list_elections(past_decisions=False)
         if election.restore in restores and not election.meeting
     ]
-    return sorted(elections, key=lambda election: election.end_time.seconds)
+    return sorted(join_parts(client, elections), key=lambda election: election.end_time.seconds)
 
 
 def describe(client: Client, folder: Path, election: Election) -> Affected:
     """Return the state of an election that a restore has affected. Raises LocalError."""
+    if is_part(election):  # a set is told of, and held again, as a whole
+        election = election_or_set(client, election.part_of)
     is_void = _is_void(client, election)
     is_running = election.state in RUNNING and not is_void
     is_told = _is_restore_mailed(folder, election)
@@ -113,7 +117,9 @@ def _is_void(client: Client, election: Election) -> bool:
         return False
     if election.state == ElectionState.ANNULLED:
         return True
-    return is_stranded(client.get_sealed_election(election.name, e=election.sealed))
+    return any(
+        is_stranded(find_sealed(client, name)) for name in standing_names(client, election.name)
+    )
 
 
 def _is_restore_mailed(folder: Path, election: Election) -> bool:

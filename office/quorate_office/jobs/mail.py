@@ -13,17 +13,19 @@ Rule 4. A run stays at the desk where it began. Any other desk that has the acco
 
 import logging
 import time
-from collections.abc import Callable, Collection, Generator, Iterable
+from collections.abc import Callable, Collection, Generator, Iterable, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
 from threading import Event, RLock
+from types import MappingProxyType
 from typing import NamedTuple, TypeVar
 
 from quorate_client import Client, LocalError, NotDone, QuorateError
 from quorate_common.messages import Message, message_of
 from quorate_office import sharing
+from quorate_office.election_sets import standing_names
 from quorate_office.jobs.runner import Runner, is_in_service
 from quorate_office.letters.mailing import election_or_meeting, under_way
 from quorate_office.mail.automatic import has_waiting_mail, note_due_mail, resume_unreachable
@@ -139,29 +141,32 @@ class BackgroundSender:
         for example since it has voted, is not sent again.
         A failure is only logged: the codes are in force, and the invitations show as unsent.
         """
-        unreplaced = {
-            (renewal.name, renewal.login)
-            for renewal in done
-            if renewal.outcome != Replaced.REPLACED
+        is_replaced = {
+            (renewal.name, renewal.login): renewal.outcome == Replaced.REPLACED for renewal in done
         }
 
         def find_elections(client: Client) -> list[Election]:
-            return [election for election in under_way(client) if election.name != without]
+            return [
+                election
+                for election in under_way(client)
+                if without not in {election.name, *_part_names(client, election)}
+            ]
 
-        return self._invite(find_elections, logins, unreplaced)
+        return self._invite(find_elections, logins, is_replaced)
 
     def _invite(
         self,
         find_elections: Callable[[Client], list[Election]],
         logins: Collection[str],
-        skipped: Collection[tuple[str, str]] = (),
+        is_replaced: Mapping[tuple[str, str], bool] = MappingProxyType({}),
     ) -> bool:
-        """Start a resend for each election. `skipped` has pairs of election and login id."""
+        """Start a resend for each election. `is_replaced` is by election and login id."""
         requests: list[Request] = []
         try:
             with self._connect() as client:
                 for election in find_elections(client):
-                    due = [login for login in logins if (election.name, login) not in skipped]
+                    names = _part_names(client, election)
+                    due = [login for login in logins if _has_new_code(login, names, is_replaced)]
                     if not due:
                         continue
                     mailer = self._mailer(list(election.groups))
@@ -389,3 +394,15 @@ def _run_elsewhere(note: Note) -> Run:
     """Return what is known of another desk's run."""
     resume_at = note.resume_at if note.resume_at > time.time() else 0.0
     return Run(Request(note.election, note.kind), note.id, Progress(resume_at=resume_at))
+
+
+def _part_names(client: Client, election: Election) -> list[str]:
+    return standing_names(client, election.name) if election.part_of else [election.name]
+
+
+def _has_new_code(
+    login: str, parts: Iterable[str], is_replaced: Mapping[tuple[str, str], bool]
+) -> bool:
+    """Return false if replacing a member's code was tried, and no part has taken the new one."""
+    outcomes = [is_replaced[part, login] for part in parts if (part, login) in is_replaced]
+    return any(outcomes) or not outcomes

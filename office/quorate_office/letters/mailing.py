@@ -397,7 +397,7 @@ def election_from_cluster(client: Client, name: str) -> tuple[LetterElection, bo
         details = client.get_election_details(name)
     except NotFound as error:
         other = _meeting_or_set(client, name, error)
-        if isinstance(other, Meeting):
+        if not isinstance(other, ElectionSet):
             return invitation_to(client, other), True
         require_announced(other)
         _require_not_over(other.as_election())

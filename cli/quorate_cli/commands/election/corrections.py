@@ -21,17 +21,19 @@ from quorate_cli.options.codes import CodesOption, load_codes
 from quorate_cli.options.common import RequestIdOption, Settings, name_argument, with_settings
 from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
-from quorate_cli.output.codes import print_other_codes, warn_of_kept_ballots
+from quorate_cli.output.codes import print_other_ballots, print_other_codes, warn_of_kept_ballots
 from quorate_cli.output.console import command_line, with_names
 from quorate_cli.output.outcomes import Rejected, rejected
 from quorate_cli.output.roll import part_note
 from quorate_client import ActionOutcome, NotFound
 from quorate_counting.definition import LASTING_CODES
+from quorate_office.election_sets import election_or_set
 from quorate_office.elections import corrections
 from quorate_office.roll import members
 from quorate_office.roll.credentials import CODES_FILE, CodeList
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates.announced import Electorate, Replaced
+from quorate_office.roll.electorates.sets import SetElectorate, whole_electorate
 from quorate_office.roll.voter_counts import list_scale
 
 ElectionArgument = Annotated[str, name_argument("ELECTION", "The election's or meeting's name.")]
@@ -75,7 +77,7 @@ def admit(  # noqa: PLR0913 - a new member has that many properties
     code_list = load_codes(codes)
     with settings.client() as client:
         votes = members.read_weight(client, code_list, weight or "") if new else 1
-        electorate = corrections.require_electorate(client, code_list, election)
+        electorate = whole_electorate(corrections.require_electorate(client, code_list, election))
         new_member = None
         if new:
             login = name
@@ -91,11 +93,13 @@ def admit(  # noqa: PLR0913 - a new member has that many properties
         if weight:
             scale = list_scale(Directory(client, code_list))
             console.print_note(part_note(votes, scale._replace(total=scale.total + votes)))
-        if new or not any(electorate.entries([login])):
-            warn_of_kept_ballots(client, login)
+        if new or _lacks_ballot(electorate, login):
+            warn_of_kept_ballots(client, login, outside=electorate)
             confirm(f"Let {login} vote in {election}? This cannot be undone.", yes=yes)
         with changing_roll(settings):
             member, is_new = corrections.admit(client, code_list, election, login, new=new_member)
+        if isinstance(electorate, SetElectorate):
+            print_other_ballots(member.login_id, electorate.other_ballots(member.login_id))
     if is_new:
         outcome = "DONE"
         message = f"admitted: {member.display_name} can vote in {election}"
@@ -103,8 +107,14 @@ def admit(  # noqa: PLR0913 - a new member has that many properties
         outcome = "UNCHANGED"
         message = f"unchanged: {member.display_name} is among the voters of {election} already"
     document = {"election": election, "outcome": outcome, "voter": member.login_id}
-    advice = _how_to_invite(settings, code_list, election, member.login_id)
+    advice = _how_to_invite(settings, code_list, electorate.name, member.login_id)
     console.print_result(document, message, advice, as_json=settings.json)
+
+
+def _lacks_ballot(electorate: Electorate, login: str) -> bool:
+    if isinstance(electorate, SetElectorate):
+        return any(member.login_id == login for member in electorate.missing())
+    return not any(electorate.entries([login]))
 
 
 def _find_member(electorate: Electorate, name: str) -> str:
@@ -144,7 +154,7 @@ def replace_code(
     """
     code_list = load_codes(codes)
     with settings.client() as client:
-        electorate = corrections.require_electorate(client, code_list, election)
+        electorate = whole_electorate(corrections.require_electorate(client, code_list, election))
         login = corrections.find_login(electorate, name)
         with interrupt_hint(settings.election_command("show", election)):
             new_code = corrections.replace_code(client, code_list, election, login)
@@ -247,13 +257,13 @@ def remark(
     """
     repeated_id = action_id(request_id_hex)
     with settings.client() as client:
-        meeting = client.get_election(election).meeting
+        listed = election_or_set(client, election)
         confirm(f"Add this remark to the result of {election}? It cannot be removed.", yes=yes)
         with interrupt_hint(settings.election_command("show", election)):
             outcome = require_done(
                 corrections.add_remark(client, election, text, act_id=repeated_id)
             )
-    mail_arguments = with_names(settings.flags(), meeting or election)
+    mail_arguments = with_names(settings.flags(), listed.meeting or listed.part_of or election)
     mail_command = command_line("quorate", "mail", "results", *mail_arguments)
     console.print_result(
         {"election": election, "outcome": outcome},

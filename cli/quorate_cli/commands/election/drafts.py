@@ -8,6 +8,7 @@ from typing import Annotated
 
 import typer
 
+from quorate_cli.commands.election import set_setup
 from quorate_cli.commands.election.key_holder import PassphraseOption, SheetOption, announce_file
 from quorate_cli.commands.election.sealed_setup import draft_sealed
 from quorate_cli.options.actions import (
@@ -32,9 +33,11 @@ from quorate_cli.options.prompts import (
 )
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line
-from quorate_cli.output.elections import definition_lines, describe_named_voter, voting_period
-from quorate_cli.output.outcomes import (
-    rejected,
+from quorate_cli.output.elections import (
+    NOT_SEALED,
+    definition_lines,
+    describe_named_voter,
+    voting_period,
 )
 from quorate_cli.output.progress import electorate_progress
 from quorate_cli.output.times import format_iso
@@ -60,7 +63,6 @@ from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.office_pb2 import Draft
 
 _PAGE_SIZE = 1000
-NOT_SEALED = "not sealed: anyone who runs a node or has its disk can find out who voted what"
 
 
 @with_settings
@@ -89,6 +91,9 @@ def draft(
         raise typer.BadParameter("give the election's file; --example prints one to start from")
     written = read_draft_file(file)
     with settings.client() as client, _naming_file(file):
+        if written.is_set:
+            set_setup.draft_set(settings, client, file)
+            return
         if written.sealed is not None:
             drafting.require_future_end(client, written.definition)
             draft_sealed(settings, client, file, written)
@@ -253,7 +258,8 @@ def announce(  # noqa: PLR0913 - one argument per option
         draft = draft_or_empty(client, name)  # it has no name if it is announced already
         seen = draft.definition_hash or drafting.election_or_empty(client, name).definition_hash
         if not seen:
-            raise rejected("DRAFT_NOT_FOUND", name)
+            set_setup.announce_named(settings, name, words_from, codes, yes=yes)
+            return
         code_list = _codes_for(draft, codes)
         warnings = list(draft.warnings)
         voters = _voters_of(client, code_list, draft)
@@ -307,11 +313,14 @@ def _announce_file(
     *,
     yes: bool,
 ) -> None:
-    """Announce a sealed election. Raises LocalError for the file of any other."""
+    """Announce a sealed election or a set. Raises LocalError for the file of any other."""
     file = setup.file
     written = None
     with suppress(LocalError):  # trustees may have accepted its definition, whatever it says now
         written = read_election_file(file)
+    if written is not None and written.is_set:
+        set_setup.announce_file(settings, setup, words_from, sheet, yes=yes)
+        return
     if written is not None and written.sealed is None:
         by_name = command_line("quorate", *settings.election_command("announce", written.name))
         raise LocalError(f"{file} names no trustees, so its draft is announced by name: {by_name}")

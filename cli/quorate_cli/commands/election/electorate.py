@@ -4,6 +4,7 @@ They are `voters`, `codes`, `electorate`, `link` and `disclose`. An election's e
 list of voters, which is fixed when it is announced.
 """
 
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Annotated
@@ -15,13 +16,16 @@ from quorate_cli.options.common import RequestIdOption, Settings, file_option, w
 from quorate_cli.options.mail_account import UrlOption, as_option_error
 from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
-from quorate_client import LocalError
+from quorate_client import Client, LocalError
 from quorate_client.files.io import write_file
+from quorate_counting.display import quoted
 from quorate_counting.shares import WeightUnit
 from quorate_office.elections import corrections
 from quorate_office.letters.mailing import parse_root_url
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.electorates import export
+from quorate_office.roll.electorates.announced import Electorate
+from quorate_office.roll.electorates.sets import SetElectorate
 from quorate_office.roll.shares.units import weight_unit
 from quorate_proto.v1.roll_pb2 import Voter
 
@@ -32,20 +36,40 @@ OutputOption = Annotated[Path, file_option("--output", "The file to write.", "FI
 class _Participation:
     """The ways in which the voters of one election have taken part."""
 
-    election: str
     voted: frozenset[str] | None
     """The login ids of those who have voted. None if officers may not see that."""
-    marked: set[int] | None
-    """The numbers of those who are marked for paper. None if the election takes no paper."""
+    marked: set[str] | None
+    """Those who are marked for paper. None if the election takes no paper."""
+    disputed: set[str]
+    left: Mapping[str, Sequence[str]] | None
+    """In a set, the parts that each member has left, if they have cast any ballot."""
 
     def has_voted(self, entry: Voter) -> bool | None:
         return None if self.voted is None else entry.name in self.voted
 
     def is_marked(self, entry: Voter) -> bool:
-        return self.marked is not None and entry.number in self.marked
+        return self.marked is not None and entry.name in self.marked
 
     def is_disputed(self, entry: Voter) -> bool:
-        return self.election in entry.disputed_in
+        return entry.name in self.disputed
+
+
+def _marked(client: Client, electorate: Electorate) -> set[str] | None:
+    """Return the login ids of those who are marked for paper, if the election takes any."""
+    marked = set[str]()
+    for part in electorate.parts:
+        if not client.get_election(part.name).HasField("paper"):
+            return None
+        if numbers := {mark.member for mark in client.list_paper_marks(part.name)}:
+            marked |= {entry.name for entry in part.entries() if entry.number in numbers}
+    return marked
+
+
+def _disputed(electorate: Electorate, election: str, entries: Iterable[Voter]) -> set[str]:
+    if isinstance(electorate, SetElectorate):
+        of_parts = [_disputed(part, part.name, part.entries()) for part in electorate.parts]
+        return set[str]().union(*of_parts)
+    return {entry.name for entry in entries if election in entry.disputed_in}
 
 
 @with_settings
@@ -63,10 +87,13 @@ def voters(settings: Settings, election: ElectionArgument, codes: CodesOption = 
         voted = None if is_meeting else electorate.voted(election)
         entries = list(electorate.entries())
         missing = electorate.missing()
-        marked = None
-        if not electorate.is_meeting and client.get_election(election).HasField("paper"):
-            marked = {mark.member for mark in client.list_paper_marks(election)}
-    participation = _Participation(election, voted, marked)
+        left = electorate.ballots_left() if isinstance(electorate, SetElectorate) else None
+        participation = _Participation(
+            voted,
+            marked=None if electorate.is_meeting else _marked(client, electorate),
+            disputed=_disputed(electorate, election, entries),
+            left=left,
+        )
     is_weighted = any(entry.weight > 1 for entry in entries)
     unit = weight_unit(electorate.codes) if is_weighted else WeightUnit()
     if settings.json:
@@ -81,7 +108,7 @@ def voters(settings: Settings, election: ElectionArgument, codes: CodesOption = 
     rows += [(member.display_name, member.login_id, "", "not admitted") for member in missing]
     console.print_table(("name", "login id", "share" if unit else "weight", "voted"), rows)
     if voted is not None:
-        on_paper = ", or are marked for paper" if marked else ""
+        on_paper = ", or are marked for paper" if participation.marked else ""
         console.print_line(f"{len(voted):,} of {len(entries):,} have voted{on_paper}")
     elif not is_meeting:
         console.print_note("note: in this secret ballot, officers do not see who has voted")
@@ -98,6 +125,8 @@ def _voter_json(entry: Voter, participation: _Participation, unit: WeightUnit) -
     }
     if participation.marked is not None:
         document["on_paper"] = participation.is_marked(entry)
+    if participation.left and (left := participation.left.get(entry.name)):
+        document["left"] = left
     if unit:
         document["share"] = unit.format(weight)
     return document
@@ -108,6 +137,8 @@ def _voter_row(entry: Voter, participation: _Participation, unit: WeightUnit) ->
         voted = "disputed"
     elif participation.is_marked(entry):
         voted = "on paper"
+    elif participation.left and participation.left.get(entry.name):
+        voted = "in part"
     else:
         voted = {True: "yes", False: "no", None: ""}[participation.has_voted(entry)]
     return entry.display_name or entry.name, entry.name, unit.format(entry.weight or 1), voted
@@ -141,6 +172,9 @@ def electorate_(settings: Settings, election: ElectionArgument, output: OutputOp
     """
     with settings.client() as client:
         electorate = corrections.require_electorate(client, load_codes(None), election)
+        if isinstance(electorate, SetElectorate):
+            parts = ", ".join(quoted(part.name) for part in electorate.parts)
+            raise LocalError(f"each part has its own record and voters; name one of these: {parts}")
         entries = list(electorate.entries())
     unit = weight_unit(electorate.codes)
     write_file(output, export.format_for_auditors(entries, unit), replace=False)

@@ -4,9 +4,9 @@
 `open` decrypts the ballots, checks the count and publishes it.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import Annotated
+from typing import Annotated, NamedTuple
 
 import typer
 
@@ -27,6 +27,7 @@ from quorate_client.files.io import write_file
 from quorate_counting.definition import ELECTION_CODES
 from quorate_counting.publishing.publication import Publication
 from quorate_office.capacity import setup_warnings
+from quorate_office.election_sets import find_whole
 from quorate_office.organisation.settings import Organisation
 from quorate_office.results import find_publication
 from quorate_office.sealed import announcing, key_holder, setups
@@ -52,6 +53,7 @@ ROLL_FROZEN_LATE = (
 )
 """The warning for an election with `late_roll`, in which new members can vote."""
 ROLL_FROZEN = f"{ROLL_FROZEN_LATE}, and new members cannot vote in this election"
+_VOTING = {SealedStage.ANNOUNCED, SealedStage.READY, SealedStage.OPEN}
 
 PassphraseOption = Annotated[
     Path | None,
@@ -80,8 +82,7 @@ def announce_file(
     yes: bool,
 ) -> None:
     """Announce a sealed election, or finish what an earlier run began."""
-    if sheet is not None and sheet.exists():
-        raise LocalError(f"{sheet}: already exists; choose another name")
+    require_new_sheet(sheet)
     relay_files(settings, setup.file)
     with settings.client() as client:
         review = announcing.review(client, setup)
@@ -94,9 +95,7 @@ def announce_file(
         if is_new:
             warnings += _freeze_warnings(review.definition)
             _show_and_confirm(settings, client, setup, review.definition, warnings, yes=yes)
-            passphrase = _read_passphrase(words_from)
-            if not passphrase and (key := setups.key_of(setup)):
-                passphrase = _ask_passphrase(key.read())
+            passphrase = get_passphrase(words_from, setups.key_of(setup))
         with (
             interrupt_hint(["election", "list", *settings.flags()]),
             electorate_progress(shown=not settings.json) as report,
@@ -108,8 +107,10 @@ def announce_file(
     folder = setup.file.parent
     sheet_facts = dict[str, str]()
     if sheet is not None:
-        words = passphrase or _read_passphrase(words_from)
-        sheet_facts = _write_sheet(folder, announcement.definition, sheet, words)
+        words = passphrase or read_passphrase(words_from)
+        definition = announcement.definition
+        key = ElectionKey.at(folder, definition.election_id)
+        sheet_facts = save_sheet(folder, key, definition.title, sheet, words)
     _print_announcement(settings, folder, announcement, warnings, sheet_facts, is_new=is_new)
 
 
@@ -139,16 +140,24 @@ def _show_and_confirm(  # noqa: PLR0913 - all that the officer must see
     confirm(f"Announce {definition.title}? It can't be changed afterwards.", yes=yes)
 
 
-def _write_sheet(folder: Path, definition: Definition, sheet: Path, words: str) -> dict[str, str]:
+def require_new_sheet(sheet: Path | None) -> None:
+    """Raise LocalError if the key's sheet would replace a file."""
+    if sheet is not None and sheet.exists():
+        raise LocalError(f"{sheet}: already exists; choose another name")
+
+
+def save_sheet(
+    folder: Path, key: ElectionKey, name: str, sheet: Path, words: str
+) -> dict[str, str]:
     """Write the key's sheet. Return its path, and any passphrase that was drawn for it."""
-    key_file = ElectionKey.at(folder, definition.election_id).read()
+    key_file = key.read()
     facts = {"sheet": str(sheet)}
     if not key_file.has_passphrase():  # a sheet always needs one
         key_file, passphrase = with_passphrase(key_file, words)
         if not words:
             facts["passphrase"] = passphrase
     language = Organisation.load(folder).for_officers.language
-    write_file(sheet, write_sheet(key_file, definition.title, is_meeting=False, language=language))
+    write_file(sheet, write_sheet(key_file, name, is_meeting=False, language=language))
     return facts
 
 
@@ -175,14 +184,7 @@ def _print_announcement(  # noqa: PLR0913 - all that the command reports
     if definition.key_holder:
         remember_folder(folder, definition.election_id)
         document["key"] = str(ElectionKey.at(folder, definition.election_id).path)
-        facts = {"fingerprint": fingerprint, "key": document["key"], **sheet_facts}
-        lines += [f"  {label:13}{value}" for label, value in facts.items()]
-        if "passphrase" in sheet_facts:
-            lines.append("Write the sheet's passphrase down. It is not shown again.")
-        lines += [
-            "Copy the key to a safe place that is not a server. Without it no vote can be counted,",
-            "and with it every vote can be read.",
-        ]
+        lines += key_lines(fingerprint, document["key"], sheet_facts)
         if not is_signed:
             lines.append("Send no invitations until a majority of the nodes has signed it.")
         open_command = command_line("quorate", *settings.election_command("open", name))
@@ -197,7 +199,27 @@ def _print_announcement(  # noqa: PLR0913 - all that the command reports
     )
 
 
-def _read_passphrase(source: Path | None) -> str:
+def key_lines(fingerprint: str, key_path: str, sheet_facts: Mapping[str, str]) -> Iterator[str]:
+    """Yield what an officer who has just got a key must keep."""
+    facts = {"fingerprint": fingerprint, "key": key_path, **sheet_facts}
+    for label, value in facts.items():
+        yield f"  {label:13}{value}"
+    if "passphrase" in sheet_facts:
+        yield "Write the sheet's passphrase down. It is not shown again."
+    yield "Copy the key to a safe place that is not a server. Without it no vote can be counted,"
+    yield "and with it every vote can be read."
+
+
+def get_passphrase(source: Path | None, key: ElectionKey | None) -> str:
+    """Read the passphrase from `source`, or else ask for that of a key which exists already."""
+    passphrase = read_passphrase(source)
+    if not passphrase and key is not None:
+        return _ask_passphrase(key.read())
+    return passphrase
+
+
+def read_passphrase(source: Path | None) -> str:
+    """Return the passphrase in a file, or "" without one."""
     return "" if source is None else prompts.read_line(source, "the key's passphrase")
 
 
@@ -244,14 +266,17 @@ def open_(  # noqa: PLR0913 - one argument per option
     with settings.client() as client:
         election, key = key_holder.find_held(client, Path(), name)
         election = key_holder.await_board(client, election)
+        election_set = find_whole(client, name)
+        parts = [part.name for part in election_set.standing] if election_set else [name]
         passphrase = ""
         is_new = election.stage in {SealedStage.OPENING, SealedStage.COUNTED}
         if is_new:
             require_resumed(election)
             confirm(f"Open the ballots of {name}, and publish the result?", yes=yes)
-            if election.response.waits_for:
-                passphrase = _prepare_key(key, election.definition, backup, words_from)
-        elif election.stage in {SealedStage.ANNOUNCED, SealedStage.READY, SealedStage.OPEN}:
+            if any(_has_unopened_ballots(client, part) for part in parts):
+                wanted = key_holder.wanted_key(client, name)
+                passphrase = _prepare_key(key, wanted, backup, words_from)
+        elif election.stage in _VOTING:
             problem = f"voting ends at {format_time(election.ends)}"
             if election.definition.close_by_hand:
                 problem += "; `quorate election close` ends it now"
@@ -264,40 +289,53 @@ def open_(  # noqa: PLR0913 - one argument per option
                 client, Path(), name, passphrase, never_opened=never_opened, progress=report
             )
             require_done(result)
-        election = setups.find_sealed(client, name)
-        publication = find_publication(client, name)
-    _print_opening(settings, name, election, publication, is_new=is_new)
+        openings = [_read_opening(client, part) for part in parts]
+    _print_opening(settings, name, openings, is_new=is_new)
+
+
+def _has_unopened_ballots(client: Client, name: str) -> bool:
+    election = setups.find_sealed(client, name)
+    return election.stage in {*_VOTING, SealedStage.CLOSED} or bool(election.response.waits_for)
+
+
+class _Opening(NamedTuple):
+    """The published count of an election, or of one part of a set."""
+
+    election: SealedElection
+    publication: Publication | None
+
+    @property
+    def withheld(self) -> list[object]:
+        return list(FieldReader(from_json(self.election.response.outcome)).array("withheld"))
+
+    @property
+    def undecided(self) -> list[str]:
+        return [question.id for question in self.publication.undecided] if self.publication else []
+
+
+def _read_opening(client: Client, name: str) -> _Opening:
+    return _Opening(setups.find_sealed(client, name), find_publication(client, name))
 
 
 def _print_opening(
-    settings: Settings,
-    name: str,
-    election: SealedElection,
-    publication: Publication | None,
-    *,
-    is_new: bool,
+    settings: Settings, name: str, openings: Sequence[_Opening], *, is_new: bool
 ) -> None:
     """Report the published result: what was not counted, and the officer's next steps."""
-    withheld = FieldReader(from_json(election.response.outcome)).array("withheld")
     verb = "opened, checked and published" if is_new else "already published"
     lines = [f"{verb}: the result of {name}"]
-    if withheld:
-        least = election.definition.min_cast
-        lines.append(f"Where fewer than {least} ballots have one weight, they are not counted.")
-    undecided = [question.id for question in publication.undecided] if publication else []
-    awaits_review = publication is not None and publication.awaits_review
-    if undecided:
-        lacking = "withheld ballots" if withheld else "uncounted paper ballots"
-        results = publication.results if publication else ()
-        written = [result.write_ins for result in results if result.write_ins]
-        cause = "write-ins" if any(votes.could_change_alone for votes in written) else lacking
-        lines.append(f"No decision on {', '.join(undecided)}: {cause} could change the outcome.")
+    for opening in openings:
+        part = opening.election.definition.title
+        prefix = "" if part == name else f"{part}: "
+        lines += [prefix + line for line in _uncounted_lines(opening)]
     lines.append(f"See it: {command_line('quorate', *settings.election_command('result', name))}")
-    if election.stage != SealedStage.FINAL:
+
+    provisional = [opening for opening in openings if opening.election.stage != SealedStage.FINAL]
+    for election, publication in provisional:
         if publication is not None and publication.has_unreviewed:
-            review = command_line("quorate", *settings.election_command("write-ins", name))
-            verb = "First review" if awaits_review else "You may review"
-            lines.append(f"{verb} the write-ins: {review}")
+            words = settings.election_command("write-ins", election.definition.title)
+            verb = "First review" if publication.awaits_review else "You may review"
+            lines.append(f"{verb} the write-ins: {command_line('quorate', *words)}")
+    if provisional:
         mail_command = command_line(
             "quorate", "mail", "results", *with_names(settings.flags(), name)
         )
@@ -307,15 +345,27 @@ def _print_opening(
     document = {
         "election": name,
         "outcome": "DONE" if is_new else "UNCHANGED",
-        "stage": election.stage.name,
-        "withheld": withheld,
-        "undecided": undecided,
+        "stage": (provisional or openings)[0].election.stage.name,
+        "withheld": [weight for opening in openings for weight in opening.withheld],
+        "undecided": [question for opening in openings for question in opening.undecided],
     }
     console.print_result(document, *lines, as_json=settings.json)
 
 
+def _uncounted_lines(opening: _Opening) -> Iterator[str]:
+    if opening.withheld:
+        least = opening.election.definition.min_cast
+        yield f"Where fewer than {least} ballots have one weight, they are not counted."
+    if opening.undecided:
+        lacking = "withheld ballots" if opening.withheld else "uncounted paper ballots"
+        results = opening.publication.results if opening.publication else ()
+        written = [result.write_ins for result in results if result.write_ins]
+        cause = "write-ins" if any(votes.could_change_alone for votes in written) else lacking
+        yield f"No decision on {', '.join(opening.undecided)}: {cause} could change the outcome."
+
+
 def _prepare_key(
-    key: ElectionKey, definition: Definition, backup: Path | None, words_from: Path | None
+    key: ElectionKey, wanted: WantedKey, backup: Path | None, words_from: Path | None
 ) -> str:
     """Restore the key from `backup` if that is given, and return its passphrase."""
     if backup is None and not key.exists:
@@ -324,7 +374,7 @@ def _prepare_key(
             "election's file, or give a copy of the key with --key"
         )
     file = key.read() if backup is None else parse_backup(prompts.read_key_backup(backup))
-    passphrase = _read_passphrase(words_from) or _ask_passphrase(file)
+    passphrase = read_passphrase(words_from) or _ask_passphrase(file)
     if backup is not None:
-        key.restore(file, WantedKey.of(definition), passphrase)
+        key.restore(file, wanted, passphrase)
     return passphrase

@@ -42,6 +42,7 @@ from quorate_client import (
     new_request_id,
 )
 from quorate_counting.publishing.corrections import swayed_by_disputes
+from quorate_office.election_sets import election_or_set, find_set, standing_names
 from quorate_office.elections import manage
 from quorate_office.elections.closing import doubt_about_closing, paper_deadline_after_closing
 from quorate_office.elections.drafting import election_or_empty
@@ -73,7 +74,7 @@ def extend(  # noqa: PLR0913 - two ways to say when
     with settings.client() as client:
         if repeated_id is None:
             ends = future_end_time(client, end, duration)
-        election = client.get_election(name)
+        election = election_or_set(client, name)
         old_end = election.end_time.ToDatetime(UTC)
         if voter_key is None and election.sealed:
             with interrupt_hint(settings.election_command("status", name)):
@@ -95,7 +96,7 @@ def extend(  # noqa: PLR0913 - two ways to say when
                 f"and you gave {format_time(ends)}; --for counts from now",
             )
         if repeated_id is not None:  # the first request's end stands, or a later one
-            ends = client.get_election(name).end_time.ToDatetime(UTC)
+            ends = election_or_set(client, name).end_time.ToDatetime(UTC)
     document = {"election": name, "outcome": outcome, "end_time": format_iso(ends)}
     message = f"extended: {name}, open until {format_time(ends)}"
     if ends != old_end:
@@ -148,7 +149,7 @@ def close(
         document: dict[str, object] = {"election": name, "outcome": require_done(result)}
         lines = [f"closed: {name}"]
         with suppress(QuorateError):  # it is closed all the same
-            election = client.get_election(name)
+            election = election_or_set(client, name)
             if election.paper.awaited:
                 lines.append(f"next: {describe_awaited_paper(election)}")
                 document["paper_deadline"] = format_iso(election.paper.deadline.ToDatetime(UTC))
@@ -157,7 +158,8 @@ def close(
 
 def _note_paper_deadline(client: Client, name: str) -> None:
     with suppress(NotFound):  # closing it reports that
-        details = client.get_election_details(name, as_officer=True)
+        [first, *_] = standing_names(client, name)  # a set's parts have the same deadline
+        details = client.get_election_details(first, as_officer=True)
         if new_deadline := paper_deadline_after_closing(details):
             planned = format_time(details.election.paper.deadline.ToDatetime(UTC))
             console.print_note(
@@ -178,7 +180,7 @@ def publish(settings: Settings, name: NameArgument, request_id_hex: RequestIdOpt
     repeated_id = action_id(request_id_hex)
     lines = [f"published: the result of {name}"]
     with settings.client() as client, interrupt_hint(settings.election_command("show", name)):
-        if election_or_empty(client, name).sealed:
+        if election_or_empty(client, standing_names(client, name)[0]).sealed:
             confirm_command = command_line("quorate", *settings.election_command("confirm", name))
             lines.append(f"It is provisional until you confirm it: {confirm_command}")
         outcome = require_done(manage.publish(client, name, act_id=repeated_id))
@@ -257,8 +259,10 @@ def confirm_outcome(settings: Settings, name: NameArgument, yes: YesOption = Fal
                 f"note: the motion {question} is tied, and stays so unless you first run "
                 "`quorate election casting-vote`"
             )
-        publication = find_publication(client, name)
-        if publication is not None:
+        for part in standing_names(client, name):
+            publication = find_publication(client, part)
+            if publication is None:
+                continue
             if publication.has_unreviewed:
                 console.print_note(
                     "note: the write-ins count for nobody unless you first run "
@@ -276,8 +280,11 @@ def confirm_outcome(settings: Settings, name: NameArgument, yes: YesOption = Fal
         confirm(f"Confirm the outcome of {name}? This cannot be undone.", yes=yes)
         with interrupt_hint(settings.election_command("status", name)):
             ended = manage.confirm(client, Path(), name)
+        advice = _key_advice(ended)
+        if not ended.is_key_spent and (election_set := find_set(client, name)):
+            advice = f"Keep the key until all of {election_set.name} is confirmed."
     document = {"election": name, "outcome": require_done(ended.act)}
-    console.print_result(document, f"confirmed: {name}", _key_advice(ended), as_json=settings.json)
+    console.print_result(document, f"confirmed: {name}", advice, as_json=settings.json)
 
 
 def _key_advice(ended: manage.Ended) -> str:

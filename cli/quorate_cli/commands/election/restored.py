@@ -12,6 +12,7 @@ from quorate_cli.output import console
 from quorate_cli.output.console import command_line
 from quorate_client import SealedElection
 from quorate_client.sealed.files import read_record
+from quorate_office.election_sets import standing_names
 from quorate_office.sealed import restored
 
 
@@ -46,7 +47,10 @@ def resume(
     Example: quorate election resume --no-record
     """
     with settings.client() as client:
-        names = restored.held_elections(client) if name is None else [name]
+        names = restored.held_elections(client)
+        if name is not None:
+            parts = standing_names(client, name)
+            names = [part for part in parts if part in names] or parts[:1]
         files = [(str(path), read_record(path)) for path in record or ()]
         records = restored.records_by_election(files, names)
         lacking = [election for election in names if election not in records]

@@ -1,7 +1,7 @@
 """`quorate election result`: a result as a table or a file, or the ballots themselves."""
 
 import json
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from enum import StrEnum
 from pathlib import Path
@@ -16,8 +16,9 @@ from quorate_cli.options.common import (
     with_settings,
 )
 from quorate_cli.output import console
+from quorate_cli.output.console import command_line, with_names
 from quorate_cli.output.outcomes import Deleted, rejected, require_available
-from quorate_client import Client, NotFound
+from quorate_client import Client, ElectionSet, GetResultsOutcome, NotFound, Results
 from quorate_client.files.io import write_file
 from quorate_counting.display import visible
 from quorate_counting.publishing.data_export import write_csv, write_json
@@ -37,7 +38,11 @@ class Format(StrEnum):
     ABIF = "abif"
 
 
-_WRITERS = {Format.JSON: write_json, Format.CSV: write_csv}
+_BALLOT_FORMATS = {Format.BLT, Format.ABIF}
+_WRITERS: dict[Format, Callable[[Publication], bytes]] = {
+    Format.JSON: write_json,
+    Format.CSV: write_csv,
+}
 
 
 @with_settings
@@ -82,34 +87,77 @@ def result(  # noqa: PLR0913 - as many ways to write it
     if form is None:
         form = Format.JSON if settings.json else Format.TABLE
     with settings.client() as client:
-        if wait:
-            with suppress(NotFound):  # the result's outcome reports it
-                election = client.get_election(name)
-                if election.paper.awaited:
-                    console.print_note(f"note: {describe_awaited_paper(election)}")
-        results = client.wait_results(name) if wait else client.get_results(name)
-        require_available(results)
-        publication = fetch_publication(client, name, results)
-        if form is Format.TABLE or form is Format.HTML:  # the others are the signed result alone
-            from quorate_office.rounds import with_rounds  # noqa: PLC0415 - only they need it
-
-            publication = with_rounds(client, publication)
-        if form is Format.BLT or form is Format.ABIF:
-            if client.get_election(name).HasField("delete_time"):
-                raise Deleted("For the result itself, leave out --format")
-            from quorate_office.publishing import write_ballots  # noqa: PLC0415 - it loads the audit
-
-            question_id = _question_id(publication, question)
-            content = write_ballots(client, publication, question_id, in_abif=form is Format.ABIF)
-        elif form in {Format.TABLE, Format.JSON} and _may_see_names(settings, publication):
-            content = _with_names(client, publication, form)
+        results = _get_results(client, name, wait=wait)
+        is_missing = results.outcome == GetResultsOutcome.ELECTION_NOT_FOUND
+        if is_missing and (election_set := client.find_set(name)):
+            content = _of_set(client, election_set, form, question, wait=wait)
         else:
-            content = _totals(publication, form)
+            publication = _publication(client, name, results, form)
+            if form in _BALLOT_FORMATS:
+                content = _ballots(client, [publication], form, question)
+            elif form in {Format.TABLE, Format.JSON} and _may_see_names(settings, publication):
+                content = _with_names(client, publication, form)
+            else:
+                content = _totals(publication, form)
     if to is None:
         console.print_bytes(content)
     else:
         write_file(to, content, mode=None)
         console.print_note(f"written: {to}")
+
+
+def _get_results(client: Client, name: str, *, wait: bool) -> Results:
+    if not wait:
+        return client.get_results(name)
+    with suppress(NotFound):  # the result's outcome reports it
+        election = client.get_election(name)
+        if election.paper.awaited:
+            console.print_note(f"note: {describe_awaited_paper(election)}")
+    return client.wait_results(name)
+
+
+def _publication(client: Client, name: str, results: Results, form: Format) -> Publication:
+    require_available(results)
+    publication = fetch_publication(client, name, results)
+    if form is Format.TABLE or form is Format.HTML:  # the others are the signed result alone
+        from quorate_office.rounds import with_rounds  # noqa: PLC0415 - only they need it
+
+        return with_rounds(client, publication)
+    return publication
+
+
+def _of_set(
+    client: Client, election_set: ElectionSet, form: Format, question_id: str | None, *, wait: bool
+) -> bytes:
+    """Return the results of all parts. Raises Rejected until each that stands has one."""
+    from quorate_office.election_sets import require_announced  # noqa: PLC0415 - only sets need it
+
+    require_announced(election_set)
+    if form is Format.HTML:
+        words = with_names([], election_set.name)
+        command = command_line("quorate", "election", "certificate", *words)
+        raise typer.BadParameter(f"for one page with all its ballots: {command}")
+    publications = [
+        _publication(client, part.name, _get_results(client, part.name, wait=wait), form)
+        for part in election_set.standing or election_set.parts
+    ]
+    if form in _BALLOT_FORMATS:
+        return _ballots(client, publications, form, question_id)
+    if form is Format.CSV:
+        return write_csv(*publications)
+    reasons = {
+        part.name: part.annulled_because for part in election_set.parts if part.annulled_because
+    }
+    if form is Format.TABLE:
+        annulled = [f"{visible(f'{name}: annulled: {why}')}\n" for name, why in reasons.items()]
+        return b"\n".join([*map(_table, publications), *map(str.encode, annulled)])
+    parts = [json.loads(write_json(publication)) for publication in publications]
+    parts += [
+        {"election": name, "outcome": "ELECTION_ANNULLED", "annulled_because": why}
+        for name, why in reasons.items()
+    ]
+    document = {"election": election_set.name, "outcome": "AVAILABLE", "parts": parts}
+    return (json.dumps(document, indent=2) + "\n").encode()
 
 
 def _totals(publication: Publication, form: Format) -> bytes:
@@ -153,11 +201,21 @@ def _with_names(client: Client, publication: Publication, form: Format) -> bytes
     return (json.dumps(document, indent=2) + "\n").encode()
 
 
-def _question_id(publication: Publication, question_id: str | None) -> str:
-    """Return the question whose ballots are wanted. With several, --question must name one."""
-    known = [question.id for question in publication.definition.questions]
-    if question_id is None and len(known) == 1:
-        return known[0]
-    if question_id not in known:
-        raise typer.BadParameter(f"choose a question: --question {', '.join(known)}")
-    return question_id
+def _ballots(
+    client: Client, publications: Sequence[Publication], form: Format, question_id: str | None
+) -> bytes:
+    """Return the ballots of one question. With several, --question must name one."""
+    from quorate_office.publishing import write_ballots  # noqa: PLC0415 - it loads the audit
+
+    if client.get_election(publications[0].name).HasField("delete_time"):
+        raise Deleted("For the result itself, leave out --format")
+    by_question = {
+        question.id: publication
+        for publication in publications
+        for question in publication.definition.questions
+    }
+    if question_id is None and len(by_question) == 1:
+        [question_id] = by_question
+    if question_id not in by_question:
+        raise typer.BadParameter(f"choose a question: --question {', '.join(by_question)}")
+    return write_ballots(client, by_question[question_id], question_id, in_abif=form is Format.ABIF)

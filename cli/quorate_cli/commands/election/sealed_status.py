@@ -14,22 +14,26 @@ from quorate_cli.options.common import (
     name_argument,
     with_settings,
 )
-from quorate_cli.output import console
+from quorate_cli.output import console, election_sets
 from quorate_cli.output.console import command_line, with_names
 from quorate_cli.output.times import format_iso, format_time
 from quorate_client import (
     Client,
+    ElectionSet,
     LocalError,
     SealedElection,
     SealedStage,
 )
 from quorate_client.validation import from_microseconds
+from quorate_office.election_sets import find_whole
+from quorate_office.elections.set_drafts import find_begun, is_set_file
 from quorate_office.refusal import describe_awaited_paper
 from quorate_office.results import find_publication
 from quorate_office.sealed import setups
 from quorate_office.sealed.setup_folder import SetupFolder, Step, setup_status
 from quorate_office.sealed.setups import find_sealed, join_names
 from quorate_proto.v1.election_pb2 import Election
+from quorate_record.formats.definition import Definition
 
 _FROZEN = "the roll stands still; waits for the trustees to accept"
 """A released value of the JSON field `stage`. The text output has plainer words."""
@@ -44,6 +48,7 @@ _STAGE_TEXTS = {
     SealedStage.FINAL: "final",
     SealedStage.ANNULLED: "annulled",
 }
+_STAGES = list(_STAGE_TEXTS)
 _WAIT = "wait a moment for the nodes; if nothing changes, see `quorate status`"
 _VOTE = "voters cast their ballots; the fingerprint is on their letters"
 _NEXT_WITHOUT_COMMAND = {
@@ -84,6 +89,9 @@ def status(
         _show_announced(settings, name)
         return
     setup = SetupFolder(file_name(name))
+    if is_set_file(setup.file):
+        _show_set_file(settings, name, setup)
+        return
     relay_files(settings, setup.file)
     definition = setup.definition()
     if definition is not None:
@@ -93,7 +101,22 @@ def status(
             _show_announced(settings, definition.title)
             return
 
-    progress = _setup_progress(setup)
+    _print_progress(settings, name, _setup_progress(setup), definition)
+
+
+def _show_set_file(settings: Settings, name: str, setup: SetupFolder) -> None:
+    with settings.client() as client:
+        begun = find_begun(client, setup, setup.written())
+    if begun is None:
+        progress = _SetupProgress("not announced yet", next_step("announce", setup.file))
+        _print_progress(settings, name, progress)
+    else:
+        _show_announced(settings, begun.name)
+
+
+def _print_progress(
+    settings: Settings, name: str, progress: _SetupProgress, definition: Definition | None = None
+) -> None:
     stage_text = progress.stage
     if progress.stage == _FROZEN:
         stage_text = "waits for the trustees to accept"
@@ -141,6 +164,9 @@ def _setup_progress(setup: SetupFolder) -> _SetupProgress:
 
 def _show_announced(settings: Settings, name: str) -> None:
     with settings.client() as client:
+        if election_set := find_whole(client, name):
+            _show_set(settings, client, election_set)
+            return
         election = find_sealed(client, name)
         now = client.cluster_clock()
         # Only an election with an electorate can have paper ballots or added members.
@@ -155,6 +181,31 @@ def _show_announced(settings: Settings, name: str) -> None:
     else:
         rows += _next_rows(settings, name, election, listed, awaits_review=awaits_review)
     console.print_table(("", ""), rows, header=False)
+
+
+def _show_set(settings: Settings, client: Client, election_set: ElectionSet) -> None:
+    """Show a set's parts. Its stage and next step are those of the part that is furthest behind."""
+    parts = [(find_sealed(client, part.name), part) for part in election_set.parts if part.sealed]
+    behind = min(parts, key=lambda part: _STAGES.index(part[0].stage), default=None)
+    if settings.json:
+        document = election_sets.set_json(election_set)
+        document |= {
+            "election": election_set.name,
+            "e": document["sealed"],
+            "stage": behind[0].stage.name if behind else None,
+            "parts": [_announced_json(part.name, sealed, part) for sealed, part in parts],
+        }
+        console.print_json(document)
+        return
+    rows = list(election_sets.set_rows(election_set))
+    if behind and not election_set.unannounced and not behind[0].is_deleted:
+        sealed, part = behind
+        unreviewed = [own.name for other, own in parts if _awaits_review(client, own.name, other)]
+        awaits_review = sealed.stage == SealedStage.PROVISIONAL and bool(unreviewed)
+        name = unreviewed[0] if awaits_review else election_set.name
+        rows += _next_rows(settings, name, sealed, part, awaits_review=awaits_review)
+    console.print_table(("", ""), rows, header=False)
+    election_sets.print_parts(election_set)
 
 
 def _announced_json(name: str, election: SealedElection, listed: Election) -> dict[str, object]:

@@ -1,6 +1,7 @@
 """Viewing elections: `quorate election list`, `mine` and `show`."""
 
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import Annotated
 
@@ -18,7 +19,7 @@ from quorate_cli.output.elections import (
     ballot_lines,
 )
 from quorate_cli.output.times import time_columns
-from quorate_client import Client
+from quorate_client import Client, ElectionSet, NotFound
 from quorate_proto.v1.election_pb2 import Election, MyElection
 from quorate_proto.v1.roll_pb2 import Voter
 
@@ -42,7 +43,14 @@ def show(settings: Settings, name: NameArgument, *, officer: OfficerOption = Fal
     Example: quorate election show lunch
     """
     with settings.client() as client:
-        details = client.get_election_details(name, as_officer=officer)
+        try:
+            details = client.get_election_details(name, as_officer=officer)
+        except NotFound:
+            election_set = client.find_set(name)
+            if election_set is None:
+                raise
+            _show_set(settings, client, election_set, as_officer=officer)
+            return
         voters = _named_voters(settings, client, details.election)
     if settings.json:
         document = elections.election_json(details)
@@ -64,6 +72,28 @@ def show(settings: Settings, name: NameArgument, *, officer: OfficerOption = Fal
         return
     console.print_table(("", ""), rows, header=False)
     console.print_line(*ballot_lines(details.definition))
+
+
+def _show_set(
+    settings: Settings, client: Client, election_set: ElectionSet, *, as_officer: bool
+) -> None:
+    from quorate_cli.output import election_sets  # noqa: PLC0415 - few elections need it
+
+    parts = [
+        client.get_election_details(part.name, as_officer=as_officer) for part in election_set.parts
+    ]
+    election_set = replace(election_set, parts=[part.election for part in parts])
+    if settings.json:
+        of_parts = [elections.election_json(part) for part in parts]
+        console.print_json(election_sets.set_json(election_set) | {"parts": of_parts})
+        return
+    console.print_table(("", ""), list(election_sets.set_rows(election_set)), header=False)
+    election_sets.print_parts(election_set)
+    for part in parts:
+        groups = ", ".join(part.election.groups)
+        console.print_line(
+            "", f"{part.election.name}, for {groups}", *ballot_lines(part.definition)
+        )
 
 
 def _named_voters(settings: Settings, client: Client, election: Election) -> list[Voter]:

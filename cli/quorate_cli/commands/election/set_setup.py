@@ -1,0 +1,211 @@
+"""`quorate election draft` and `announce` for a file whose questions have groups."""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from pathlib import Path
+
+import typer
+
+from quorate_cli.commands.election import key_holder
+from quorate_cli.commands.election.sealed_setup import next_step
+from quorate_cli.options.actions import interrupt_hint, print_warnings, require_done
+from quorate_cli.options.codes import load_codes, setup_of, warn_if_empty
+from quorate_cli.options.common import Settings
+from quorate_cli.options.prompts import confirm
+from quorate_cli.output import console, elections
+from quorate_cli.output.console import command_line, with_names
+from quorate_cli.output.election_sets import set_json
+from quorate_cli.output.outcomes import rejected
+from quorate_cli.output.progress import electorate_progress
+from quorate_client import Client, ElectionSet
+from quorate_office.election_sets import about_part
+from quorate_office.elections import set_announcing, set_drafts
+from quorate_office.elections.set_drafts import SetReview
+from quorate_office.sealed import setups
+from quorate_office.sealed.election_files import unannounced_elections
+from quorate_office.sealed.election_key import ElectionKey, remember_folder
+from quorate_office.sealed.setup_folder import SetupFolder
+from quorate_record.formats.definition import format_fingerprint
+
+
+def draft_set(settings: Settings, client: Client, file: Path) -> None:
+    """Show who gets which questions. The file is the draft, so nothing is sent."""
+    reviewed = set_drafts.review(client, setup_of(file, None))
+    name = reviewed.written.name
+    if reviewed.begun is None:
+        _show(settings, reviewed)
+        message = f"checked: {file}; to announce it: {next_step('announce', file)}"
+    elif reviewed.is_done:
+        message = f"already announced: {name}"
+    else:
+        message = f"its announcement was interrupted; to finish it: {next_step('announce', file)}"
+    document = {
+        "election": name,
+        "outcome": "UNCHANGED",
+        "parts": [
+            {
+                "election": part.written.name,
+                "groups": part.written.definition.groups,
+                "questions": [question.id for question in part.written.definition.questions],
+                "voters": None if reviewed.begun else part.voters,
+            }
+            for part in reviewed.parts
+        ],
+        "warnings": _warnings(reviewed),
+    }
+    console.print_result(document, message, as_json=settings.json)
+
+
+def _show(settings: Settings, reviewed: SetReview) -> None:
+    """Print the summary and the warnings. Raises LocalError if it cannot be announced."""
+    console.print_preview(*_summary_lines(reviewed), as_json=settings.json)
+    print_warnings(_warnings(reviewed))
+    reviewed.require_no_problem()
+
+
+def _summary_lines(reviewed: SetReview) -> Iterator[str]:
+    written = reviewed.written
+    yield from elections.heading_lines(written.definition)
+    yield f"  voters   {reviewed.voters:,}, each with one code for all their ballots"
+    if written.sealed is None:
+        yield f"  note     {elections.NOT_SEALED}"
+    else:
+        yield from elections.sealed_terms_lines(written.sealed)
+    for number, part in enumerate(reviewed.parts):
+        definition = part.written.definition
+        yield ""
+        yield part.written.name
+        yield f"  for      {', '.join(definition.groups)}"
+        yield f"  voters   {part.voters:,}"
+        if number:  # all have the same
+            definition = replace(definition, description="")
+        yield from elections.ballot_lines(definition)
+
+
+def _warnings(reviewed: SetReview) -> list[str]:
+    warnings: list[str] = [*reviewed.warnings]
+    for part in reviewed.parts:
+        warnings += [about_part(part.written.name, warning) for warning in part.warnings]
+    return warnings
+
+
+def announce_file(
+    settings: Settings,
+    setup: SetupFolder,
+    words_from: Path | None,
+    sheet: Path | None,
+    *,
+    yes: bool,
+) -> None:
+    """Announce the set in a file, or finish what an earlier run began."""
+    key_holder.require_new_sheet(sheet)
+    with settings.client() as client:
+        reviewed = set_drafts.review(client, setup)
+        name = reviewed.written.name
+        is_sealed = reviewed.written.sealed is not None
+        if sheet is not None and not is_sealed:
+            raise typer.BadParameter('--sheet needs key_holder = "officer"')
+        if reviewed.begun is None:
+            _show(settings, reviewed)
+            warn_if_empty(setup.codes())
+            confirm(f"Announce {name}? It can't be changed afterwards.", yes=yes)
+            with setup.locked():
+                set_announcing.forget_former_key(client, setup)
+        passphrase = ""
+        if is_sealed and not reviewed.is_done:
+            passphrase = key_holder.get_passphrase(words_from, setups.key_of(setup))
+        with (
+            interrupt_hint(settings.election_command("show", name)),
+            electorate_progress(shown=not settings.json) as report,
+        ):
+            result = set_announcing.announce(
+                client, setup, passphrase, seen=reviewed.seen, makes_key=True, progress=report
+            )
+        require_done(result)
+        election_set = _require_set(client, name)
+
+    folder = setup.file.parent
+    sheet_facts = dict[str, str]()
+    if is_sealed:
+        remember_folder(folder, election_set.terms.set_id)
+    if sheet is not None:
+        words = passphrase or key_holder.read_passphrase(words_from)
+        key = ElectionKey.at(folder, election_set.terms.set_id)
+        sheet_facts = key_holder.save_sheet(folder, key, name, sheet, words)
+    warnings = _warnings(reviewed)
+    _print_announced(settings, election_set, warnings, sheet_facts, is_new=not reviewed.is_done)
+
+
+def announce_named(
+    settings: Settings, name: str, words_from: Path | None, codes: Path | None, *, yes: bool
+) -> None:
+    """Announce a set by its name. Raises Rejected if neither the cluster nor the folder has it."""
+    with settings.client() as client:
+        election_set = client.find_set(name)
+        if election_set is not None and election_set.name == name:
+            _finish(settings, client, election_set, words_from, codes)
+            return
+    for file, written_name in unannounced_elections(Path(), announced=()):
+        if written_name == name and set_drafts.is_set_file(Path(file)):
+            announce_file(settings, setup_of(Path(file), codes), words_from, None, yes=yes)
+            return
+    raise rejected("DRAFT_NOT_FOUND", name)
+
+
+def _finish(
+    settings: Settings,
+    client: Client,
+    election_set: ElectionSet,
+    words_from: Path | None,
+    codes: Path | None,
+) -> None:
+    name = election_set.name
+    is_new = bool(election_set.unannounced)
+    if is_new:
+        passphrase = ""
+        if election_set.terms.is_sealed:
+            key = ElectionKey.find(Path(), election_set.terms.set_id)
+            passphrase = key_holder.get_passphrase(words_from, key if key.exists else None)
+        with interrupt_hint(settings.election_command("show", name)):
+            require_done(set_announcing.finish(client, Path(), load_codes(codes), name, passphrase))
+    _print_announced(settings, _require_set(client, name), (), {}, is_new=is_new)
+
+
+def _require_set(client: Client, name: str) -> ElectionSet:
+    election_set = client.find_set(name)
+    if election_set is None:  # another officer has just annulled it
+        raise rejected("ELECTION_ANNULLED")
+    return election_set
+
+
+def _print_announced(
+    settings: Settings,
+    election_set: ElectionSet,
+    warnings: Sequence[str],
+    sheet_facts: dict[str, str],
+    *,
+    is_new: bool,
+) -> None:
+    name = election_set.name
+    terms = election_set.terms
+    document: dict[str, object] = {
+        "election": name,
+        "outcome": "DONE" if is_new else "UNCHANGED",
+        "end_time": set_json(election_set)["end_time"],
+        "parts": [part.name for part in election_set.parts],
+        "warnings": warnings,
+    }
+    verb = "announced" if is_new else "already announced"
+    lines = [f"{verb}: {name}, {elections.voting_period(election_set.as_election())}"]
+    lines += [f"  {'part':13}{part.name}" for part in election_set.parts]
+    if terms.is_sealed:
+        fingerprint = format_fingerprint(terms.hash)
+        key_path = str(ElectionKey.find(Path(), terms.set_id).path)
+        document |= {"e": fingerprint, "key": key_path, **sheet_facts}
+        lines += key_holder.key_lines(fingerprint, key_path, sheet_facts)
+    invite = command_line("quorate", "mail", "invite", *with_names(settings.flags(), name))
+    lines.append(f"To invite the members: {invite}")
+    if terms.is_sealed:
+        open_command = command_line("quorate", *settings.election_command("open", name))
+        lines.append(f"After the end: {open_command}")
+    console.print_result(document, *lines, as_json=settings.json)
