@@ -28,6 +28,7 @@ from screenshots.club import (
     serving,
 )
 from screenshots.pictures import save, save_screen
+from support.clubs.districts import Union
 from support.clubs.electorates import codes_of
 from support.clubs.paper_club import vote_online
 from support.nodes.cluster import LocalCluster, free_ports
@@ -166,6 +167,34 @@ def secret_ballot(club: Club) -> None:
     page.click("summary:has-text('Delete the ballots')")
     save(page, "desk-delete", _card("manage"))
     save(desk.open("/draft/templates"), "desk-copy", HEADER, "main > :last-child")
+
+
+def districts(club: Club) -> None:
+    """Three districts each elect a delegate, and all elect the chair."""
+    club.set_up()
+    names = ("North", "Harbour", "Lake")
+    members = {name: BY_MAIL[index::3] for index, name in enumerate(names)}
+    club.call(lambda client: Union(client, Path()).enroll(members))
+    desk, title = club.desk, "Congress 2027"
+    page = desk.open("/draft/new?template=person")
+    _fill(page, {"title": title, **CHAIR})
+    for index, district in enumerate(names, 1):
+        page.check(f"#groups [value={district}]")
+        page.click("button[value=add]")
+        question = {"text": f"Who shall speak for {district}?", "choices": "Dee Dunn\nEd Ellis"}
+        _fill(page, {f"q{index}.{field}": text for field, text in question.items()})
+        page.locator(".only-for summary").nth(index).click()
+        page.check(f"[name='q{index}.groups'][value={district}]")
+    page.check("[name=sealed][value=no]")
+    desk.press("#election .save button")
+    _confirm(desk, "/districts/announce")
+    page.wait_for_selector("button[value=send]")
+    desk.press("button[value=send]")
+
+    name = "congress-2027"
+    voters = [*members["North"][:4], *members["Harbour"][:2], *members["Lake"][:3]]
+    club.call(lambda client: Union(client, Path()).vote_everywhere(name, voters))
+    save(desk.open(f"/election?name={name}"), "desk-districts", HEADER, down_to=".districts")
 
 
 def ordinary_ballot(club: Club) -> None:
@@ -378,6 +407,6 @@ SCENES: Mapping[str, Callable[[Club], None]] = {
     scene.__name__.replace("_", "-"): scene
     for scene in (
         *(first_steps, secret_ballot, ordinary_ballot, paper, write_ins),
-        *(decision, nominations, trustees, meeting, hosted, restored),
+        *(districts, decision, nominations, trustees, meeting, hosted, restored),
     )
 }

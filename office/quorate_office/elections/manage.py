@@ -43,6 +43,7 @@ from quorate_office.roll.electorates.secret import delete_secrets
 from quorate_office.sealed import actions
 from quorate_office.sealed.election_key import ElectionKey, retire_key
 from quorate_office.sealed.key_holder import check_and_publish, is_key_spent
+from quorate_office.sealed.setups import find_sealed
 from quorate_record.action_types import MAX_REASON_BYTES
 
 _RUNNING = {ElectionState.ANNOUNCED, ElectionState.OPEN}
@@ -130,6 +131,15 @@ def publish(client: Client, name: str, *, act_id: bytes | None = None) -> Action
     if sealed.definition.key_holder or sealed.definition.meeting:
         return check_and_publish(client, sealed)
     return client.submit_action_once(*actions.publication(sealed))
+
+
+def approve_page(client: Client, name: str, page_hash: bytes) -> ActionResult:
+    """Sign the voting page's hash for a sealed election, unless it is signed. Raises NotFound."""
+    if election_set := find_whole(client, name):
+        parts = election_set.standing or election_set.parts
+        return for_each_part(parts, lambda part, _: approve_page(client, part, page_hash))
+    result = actions.approve_page(client, find_sealed(client, name).definition, page_hash)
+    return ActionResult(ActionOutcome.DONE) if result is None else result
 
 
 def check_reason(reason: str) -> None:

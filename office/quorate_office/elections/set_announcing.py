@@ -322,6 +322,11 @@ def _await_signatures(client: Client, name: str) -> None:
 
 def discard(client: Client, setup: SetupFolder) -> ActionResult:
     """Delete a set's draft, its key, and what an attempt to announce it has left."""
+    return thaw(client, setup, discard=True)
+
+
+def thaw(client: Client, setup: SetupFolder, *, discard: bool = False) -> ActionResult:
+    """Like `setups.thaw`, for a set. Once its announcement has begun, its key must stay."""
     written = setup.written()
     if set_drafts.find_begun(client, setup, written):
         text = f"the announcement of {written.name} has begun; finish it, or annul the election"
@@ -331,4 +336,4 @@ def discard(client: Client, setup: SetupFolder) -> ActionResult:
         drop_unannounced(client, codes)
     with setup.locked():
         forget_former_key(client, setup)
-    return setups.thaw(client, setup, discard=True)
+    return setups.thaw(client, setup, discard=discard)

@@ -4,7 +4,7 @@ It is a file in the officer's folder, whether or not its ballots are sealed. Eve
 LocalError, and what the client raises.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
@@ -18,11 +18,14 @@ from quorate_common.messages import Message, message_of
 from quorate_counting.definition import MAX_TITLE_BYTES, Definition
 from quorate_counting.display import quoted
 from quorate_office.capacity import capacity_warnings
-from quorate_office.election_sets import about_part
+from quorate_office.election_sets import about_part, require_announced
 from quorate_office.elections.drafting import draft_or_empty
+from quorate_office.elections.runoff import sealed_terms
 from quorate_office.letters.wording import Wording
 from quorate_office.organisation.settings import Organisation
+from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
+from quorate_office.roll.electorates.secret import stored_ids
 from quorate_office.roll.shares.weighting import state_weighting, with_list_unit
 from quorate_office.sealed import setups
 from quorate_office.sealed.set_definitions import read_definitions
@@ -30,7 +33,8 @@ from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.sealed.signers import receipt_key_warnings
 from quorate_proto.signing.confusables import MAX_NAME_BYTES
 from quorate_proto.signing.electorate import ID_BYTES
-from quorate_proto.signing.encoding import digest
+from quorate_proto.signing.encoding import digest, from_json
+from quorate_proto.v1.election_pb2 import Election
 from quorate_record.anonymity import ordinary_weights_warning
 from quorate_record.crypto.trustee_keys import derive_keys
 from quorate_record.formats.definition import Definition as SealedDefinition
@@ -71,6 +75,14 @@ class SetReview(NamedTuple):
     def is_done(self) -> bool:
         """Whether every part is announced."""
         return self.begun is not None and not self.begun.unannounced
+
+    @property
+    def all_warnings(self) -> list[Message]:
+        """The set's warnings, and then each part's with its name."""
+        warnings = list(self.warnings)
+        for part in self.parts:
+            warnings += [about_part(part.written.name, warning) for warning in part.warnings]
+        return warnings
 
     def require_no_problem(self) -> None:
         """Raise the first part's problem, if any has one."""
@@ -240,6 +252,40 @@ def _preview(part: WrittenElection, facts: ClusterFacts, voters: VoterCounts) ->
     placeholder = derive_keys(digest(b""), election_id).public("officer")
     with_voters = facts.with_voters(voters)
     return build_definition(part, election_id, {placeholder.name: placeholder}, with_voters)
+
+
+def interrupted_sets(
+    client: Client, elections: Iterable[Election], drafts: Iterable[str]
+) -> list[ElectionSet]:
+    """Return the sets that lack parts, among those of `elections` and those named in `drafts`."""
+    names = {election.part_of for election in elections if election.part_of}.union(drafts)
+    interrupted = list[ElectionSet]()
+    for name in sorted(names):
+        election_set = client.find_set(name)
+        if election_set is not None and election_set.unannounced:
+            interrupted.append(election_set)
+    return interrupted
+
+
+def was_interrupted(codes: CodeList, name: str) -> bool:
+    """Return whether an attempt to announce a set has begun to write its electorates."""
+    return name in stored_ids(codes).values()
+
+
+def copy_set(client: Client, folder: Path, election_set: ElectionSet) -> WrittenElection:
+    """Return an announced set as an unnamed draft, with its annulled parts too."""
+    require_announced(election_set)
+    terms = None
+    stored = read_definitions(folder, election_set)
+    if stored is not None and not election_set.terms.is_sealed:
+        # The cluster has dropped any part that was annulled before its first ballot.
+        definitions = [Definition.from_json(from_json(part)) for part in stored.parts]
+    else:
+        details = [client.get_election_details(part.name) for part in election_set.parts]
+        definitions = [part.definition for part in details]
+    if election_set.terms.is_sealed:
+        terms = sealed_terms(setups.find_sealed(client, election_set.parts[0].name).definition)
+    return replace(join_definitions(election_set.terms.title, definitions), sealed=terms)
 
 
 def join_definitions(title: str, parts: Sequence[Definition]) -> WrittenElection:

@@ -29,6 +29,11 @@ class AnnouncedElection:
         return self.sealed.stage.name if self.sealed else ""
 
     @property
+    def is_running(self) -> bool:
+        """Whether voting is open, or will open."""
+        return self.state in {"ANNOUNCED", "OPEN"}
+
+    @property
     def is_deleted(self) -> bool:
         """Whether its ballots are deleted."""
         return self.details.election.HasField("delete_time")
@@ -42,6 +47,11 @@ class AnnouncedElection:
     def is_held(self) -> bool:
         """Whether it is a secret ballot whose key the officer holds."""
         return self.sealed is not None and bool(self.sealed.definition.key_holder)
+
+    @property
+    def needs_key(self) -> bool:
+        """Whether its ballots wait for the officer's key."""
+        return self.is_held and self.sealed is not None and bool(self.sealed.response.waits_for)
 
     @property
     def tied(self) -> list[Question]:

@@ -16,7 +16,7 @@ from quorate_office.mail.participation import marked_for_paper
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.electorates.announced import Electorate
-from quorate_office.roll.electorates.sets import find_electorate
+from quorate_office.roll.electorates.sets import SetElectorate, find_electorate
 from quorate_proto.signing.electorate import OWN_KEYS
 from quorate_proto.v1.roll_pb2 import Voter
 
@@ -29,6 +29,7 @@ class Person:
         is_member: whether they are on the member list now.
         entry: their entry in the electorate. None if they are missing from it.
         has_voted: None if officers may not see that. A mark for a paper ballot counts as a vote.
+        is_halfway: whether they have cast some of their ballots in a set, and not all.
     """
 
     login_id: str
@@ -38,6 +39,7 @@ class Person:
     entry: Voter | None = None
     has_voted: bool | None = None
     on_paper: bool = False
+    is_halfway: bool = False
 
     @property
     def has_own_keys(self) -> bool:
@@ -116,6 +118,7 @@ def _join_electorate(
     if rules.is_named and logins is None:  # anybody can be added, but only a search offers that
         in_groups = set[str]()
     voted_online = electorate.voted()
+    ballots_left = electorate.ballots_left() if isinstance(electorate, SetElectorate) else None
     marked = _marked_for_paper(electorate)
     # A member of a set can have some ballots, and lack those of their present group.
     is_set = len(electorate.parts) > 1
@@ -130,7 +133,12 @@ def _join_electorate(
         has_voted = None
         if voted_online is not None:
             has_voted = login in voted_online or on_paper
-        joined.append(replace(person, entry=entry, has_voted=has_voted, on_paper=on_paper))
+        is_halfway = ballots_left is not None and bool(ballots_left.get(login))
+        joined.append(
+            replace(
+                person, entry=entry, has_voted=has_voted, on_paper=on_paper, is_halfway=is_halfway
+            )
+        )
     return joined
 
 

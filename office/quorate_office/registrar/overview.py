@@ -8,6 +8,7 @@ from pathlib import Path
 from quorate_client import Client
 from quorate_common import sample_members
 from quorate_office import sign_in
+from quorate_office.election_sets import join_parts
 from quorate_office.roll.accounts import account_of, exported_accounts, has_accounts
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_table import roll_as_csv
@@ -99,12 +100,13 @@ def member_overview(client: Client, codes: CodeList, folder: Path, login: str) -
 
     latecomers = find_latecomers(client, [login])
     missed = {late.election.name for late in latecomers}
-    elections = [
+    of_their_group = [
         election
         for election in all_elections
-        if election.state in CURRENT_STATES
-        and member.group in election.groups
-        and election.name not in missed
+        if election.state in CURRENT_STATES and member.group in election.groups
+    ]
+    elections = [
+        election for election in join_parts(client, of_their_group) if election.name not in missed
     ]
     details = MemberDetails(
         member=member,

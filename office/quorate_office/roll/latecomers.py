@@ -9,7 +9,7 @@ from contextlib import suppress
 from typing import NamedTuple
 
 from quorate_client import Client, ElectionState, NotDone, NotFound
-from quorate_office.election_sets import is_blocked_in_set
+from quorate_office.election_sets import is_blocked_in_set, join_parts
 from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.roll_pb2 import Voter
 
@@ -43,7 +43,21 @@ def find_latecomers(client: Client, logins: Iterable[str]) -> list[Latecomers]:
             excluded = client.who_is_excluded(election.name, numbers=[number] if number else ())
             if late := wanted & excluded:
                 latecomers.append(Latecomers(election, sorted(late)))
+    with suppress(NotDone):
+        return _join_sets(client, latecomers)
     return latecomers
+
+
+def _join_sets(client: Client, latecomers: list[Latecomers]) -> list[Latecomers]:
+    """Return each set in the place of its parts, since a member is admitted to all at once."""
+    joined = list[Latecomers]()
+    for whole in join_parts(client, [election for election, _ in latecomers]):
+        logins = set[str]()
+        for election, late in latecomers:
+            if whole.name in {election.name, election.part_of}:
+                logins.update(late)
+        joined.append(Latecomers(whole, sorted(logins)))
+    return joined
 
 
 def kept_ballots(client: Client, login: str, *, group: str | None = None) -> list[Election]:

@@ -71,7 +71,12 @@ def _settings_to_keep(setup: SetupFolder, new_table: Table) -> Table:
 
 def unannounced_elections(folder: Path, announced: Collection[str]) -> Sequence[tuple[str, str]]:
     """Return the file and the name of each sealed election or set that is not announced yet."""
-    elections = list[tuple[str, str]]()
+    return [(file, written.name) for file, written in unannounced_files(folder, announced).items()]
+
+
+def unannounced_files(folder: Path, announced: Collection[str]) -> dict[str, WrittenElection]:
+    """Like `unannounced_elections`, with each file's whole election."""
+    elections = dict[str, WrittenElection]()
     for path in sorted(folder.glob(f"*{FILE_SUFFIX}"))[:MAX_FILES]:
         try:
             written = read_election_file(path)
@@ -79,7 +84,7 @@ def unannounced_elections(folder: Path, announced: Collection[str]) -> Sequence[
             continue  # not an election file, or being edited
         has_file = written.sealed is not None or written.is_set
         if has_file and written.name not in announced:
-            elections.append((path.name, written.name))
+            elections[path.name] = written
     return elections
 
 

@@ -68,6 +68,15 @@ def find_held(client: Client, folder: Path, name: str) -> tuple[SealedElection, 
     return election, ElectionKey.find(folder, election.definition.election_id)
 
 
+def find_key(client: Client, folder: Path, name: str) -> ElectionKey:
+    """Like `find_held`, for the key's place alone. A set has it before all parts are announced."""
+    election_set = find_set(client, name)
+    if election_set is not None and election_set.terms.is_sealed:
+        return ElectionKey.find(folder, election_set.terms.set_id)
+    _, key = find_held(client, folder, name)
+    return key
+
+
 def _find_held_part(
     client: Client, folder: Path, name: str, election_set: ElectionSet
 ) -> tuple[SealedElection, ElectionKey]:

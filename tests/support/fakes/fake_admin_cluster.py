@@ -209,6 +209,9 @@ class OfficeStandIn:
         for meeting in ():
             yield meeting
 
+    async def find_set(self, name: str) -> None:
+        """Find nothing: the stand-in has no sets."""
+
     async def get_election(self, name: str) -> Election:
         if name not in self.elections:
             raise NotFound(name)

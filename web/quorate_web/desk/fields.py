@@ -79,6 +79,8 @@ def label_of(field: str) -> Text | None:
     label = LABELS.get(name)
     if label is None or not question_index:
         return label
+    if name == "groups":  # the election has a field of that name too
+        label = lazy("Only for")
     question = lazy("Question %(number)s", number=int(question_index) + 1)
     return Text("%(question)s, %(label)s", {"question": question, "label": label})
 

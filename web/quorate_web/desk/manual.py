@@ -20,6 +20,7 @@ _SCREENS = {
     "guides/board-decisions": "/decision /decisions /decisions.csv /roll/set /roll/sets",
     "guides/bylaws": "/election/write-ins",
     "guides/deleting": "/settings/retention /voter/erase /roll/former /election/delete",
+    "guides/districts": "/districts",
     "guides/door": "/door /meeting/door /meeting/find /meeting/check /meeting/add /meeting/code "
     "/meeting/codes /meeting/dispute /meeting/proxies /meeting/proxy",
     "guides/email": "/mail /letters /settings/mail",

@@ -39,6 +39,12 @@ function fitMethodToSeats(seats) {
   if (method.value === "irv" && Number(seats.value) > 1) method.value = "scottish-stv";
 }
 
+/** Name the ticked groups in the summary of "Only for", which stays in view when that is folded. */
+function listGroups(fold) {
+  const groups = [...fold.querySelectorAll("input:checked")].map((box) => box.value);
+  fold.querySelector(".chosen").textContent = groups.join(", ") || "…";
+}
+
 /** Add a question without leaving the page. If that fails, the server's page says why. */
 async function addQuestion(button) {
   const [fields, questions] = [typedFields(), document.getElementById("questions")];
@@ -62,6 +68,7 @@ for (const button of form.querySelectorAll(".add [name=do]")) {
 form.addEventListener("input", ({ target }) => {
   showRulesForSecrecy();
   if (target.name.endsWith(".seats")) fitMethodToSeats(target);
+  if (target.name.endsWith(".groups")) listGroups(target.closest(".only-for"));
   clearTimeout(timer);
   timer = setTimeout(updatePreview, PAUSE_MS);
 });

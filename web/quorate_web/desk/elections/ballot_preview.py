@@ -5,7 +5,13 @@ from typing import NamedTuple
 
 from quorate_counting.questions import Question
 from quorate_web.desk.elections.election_form import questions_in, read_questions
-from quorate_web.desk.elections.question_form import Fields, details_in, method_of, without_details
+from quorate_web.desk.elections.question_form import (
+    Fields,
+    details_in,
+    groups_of,
+    method_of,
+    without_details,
+)
 from quorate_web.desk.fields import FieldError, FormError, read_lines, read_paragraphs
 from quorate_web.server.ballot_form import instructions
 from quorate_web.server.form import Form
@@ -18,6 +24,7 @@ class QuestionPreview(NamedTuple):
     Attributes:
         kind: "choosing", "ranking" or "scoring".
         details: the fields of each choice's statement, link and photo, by the choice's name.
+        groups: those that it is only for.
         question: the parsed question. None while it has no choices, or has an `error`.
     """
 
@@ -25,6 +32,7 @@ class QuestionPreview(NamedTuple):
     kind: str
     choices: Sequence[str]
     details: Mapping[str, Fields]
+    groups: Sequence[str] = ()
     question: Question | None = None
     instructions: Sequence[Text] = ()
     error: FieldError | None = None
@@ -54,6 +62,7 @@ def _preview_question(fields: Fields) -> QuestionPreview:
         kind=method.kind,
         choices=read_lines(fields.get("choices", "")),
         details={row.get("choice", "").strip(): row for row in details_in(fields).values()},
+        groups=groups_of(fields),
     )
     if not as_typed.choices and not method.is_motion:
         return as_typed

@@ -14,6 +14,7 @@ from starlette.responses import Response
 
 from quorate_client import Client, LocalError, NotFound
 from quorate_office.elections import corrections
+from quorate_office.elections.set_voters import MemberBallot, member_ballots
 from quorate_office.elections.voters import Person, find_person, search_people
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.electorates.announced import Replaced
@@ -72,6 +73,8 @@ class VoterPage(Page):
     person: Person
     kept_outside: Sequence[Election]
     """The elections in which an earlier ballot of this member still counts."""
+    ballots: Sequence[MemberBallot]
+    """Their ballots, if the election is a set."""
 
     done: str
     """The correction to report: "admitted", "resent", "replaced", or "used" (code had voted)."""
@@ -142,11 +145,18 @@ async def _show_member(
         )
     if person is None:
         raise NotFound(f"{name} has no such voter")
+    ballots = list[MemberBallot]()
+    if status.parts:
+        ballots = await ctx.desk.run(
+            lambda client: member_ballots(client, ctx.desk.codes(), name, login)
+        )
+    kept = await ctx.desk.run(lambda client: kept_ballots(client, login))
     done = ctx.query("done")
     page = VoterPage(
         election_status=status,
         person=person,
-        kept_outside=await ctx.desk.run(lambda client: kept_ballots(client, login)),
+        kept_outside=[election for election in kept if election.part_of != name],
+        ballots=ballots,
         done=done,
         is_mailed=bool(ctx.query("mailed")),
         scale=await ctx.desk.members(list_scale) if done == "admitted" else None,

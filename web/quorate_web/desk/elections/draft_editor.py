@@ -1,8 +1,8 @@
 """Desk views that show the election form and save it.
 
 The form starts from a template, from a copy of an earlier election, or from a draft. The draft of
-a plain election is saved in the cluster. That of a secret ballot is a file in the officer's folder.
-`election_form.py` converts the fields.
+a plain election is saved in the cluster. That of a secret ballot or a set is a file in the
+officer's folder. `election_form.py` converts the fields.
 """
 
 import asyncio
@@ -15,10 +15,19 @@ from urllib.parse import urlencode
 
 from starlette.responses import Response
 
-from quorate_client import ActionOutcome, LocalError, LoginId, QuorateError, WrittenElection
+from quorate_client import (
+    ActionOutcome,
+    Client,
+    ElectionSet,
+    LocalError,
+    LoginId,
+    QuorateError,
+    WrittenElection,
+)
 from quorate_common.data_format import DataFormat
+from quorate_office.election_sets import find_whole
 from quorate_office.election_toml import USUAL_PAPER_DAYS, Table, write_attachments
-from quorate_office.elections import drafting
+from quorate_office.elections import draft_places, drafting, set_drafts
 from quorate_office.elections.refusals import EndPassedError, Refused
 from quorate_office.elections.runoff import questions_to_repeat, sealed_terms
 from quorate_office.elections.usual_groups import usual_groups
@@ -26,9 +35,10 @@ from quorate_office.nomination_records import Source, SourceKind, read_calls
 from quorate_office.nominations.calls import carry_call
 from quorate_office.roll import named_voters
 from quorate_office.roll.shares.units import UnitError
-from quorate_office.sealed.election_files import load_setup
+from quorate_office.sealed.election_files import announced_names, load_setup
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import Election
+from quorate_proto.v1.office_pb2 import Draft
 from quorate_web.desk.elections import voter_choice
 from quorate_web.desk.elections.attachments import long_statements, take_photos
 from quorate_web.desk.elections.ballot_preview import BallotPreview, preview_ballot
@@ -51,11 +61,12 @@ from quorate_web.desk.elections.election_form import (
     questions_in,
     read_form,
     with_proposed_complaints,
+    with_question_groups,
     with_template_word,
     with_usual_access,
 )
 from quorate_web.desk.elections.home import list_elections
-from quorate_web.desk.elections.question_form import Fields, details_in
+from quorate_web.desk.elections.question_form import Fields, details_in, groups_of
 from quorate_web.desk.elections.status import find_election, read_status
 from quorate_web.desk.fields import LABELS, FieldError, FormError
 from quorate_web.desk.mail.mail_state import uses_lasting_codes
@@ -116,6 +127,7 @@ class ElectionFormPage(Page):
     methods: Mapping[str, Text]
     method_fields: Mapping[str, Sequence[str]]
     details_in: Callable[[Fields], Mapping[int, Fields]]
+    groups_of: Callable[[Fields], Sequence[str]]
     usual_methods: Sequence[str] = USUAL_METHODS
     usual_paper_days: int = USUAL_PAPER_DAYS
 
@@ -159,6 +171,8 @@ async def new(ctx: DeskContext) -> Response:
 
 
 async def _fields_of_election(ctx: DeskContext, name: str) -> FormFields:
+    if election_set := await ctx.desk.run(partial(find_whole, name=name)):
+        return await _fields_of_set(ctx, election_set)
     details = await ctx.client.get_election_details(name)
     terms = None
     if election_hash := details.election.sealed:
@@ -167,6 +181,16 @@ async def _fields_of_election(ctx: DeskContext, name: str) -> FormFields:
     statements = await long_statements(ctx, details.definition)
     filled = fields_of(name, details.definition, ctx.zone, terms, statements)
     return await _with_voters_of(ctx, details.election, filled)
+
+
+async def _fields_of_set(ctx: DeskContext, election_set: ElectionSet) -> FormFields:
+    copy = await ctx.desk.run(
+        lambda client: set_drafts.copy_set(client, ctx.desk.folder, election_set)
+    )
+    terms = None if copy.sealed is None else with_proposed_complaints(copy.sealed, copy.definition)
+    statements = await long_statements(ctx, copy.definition)
+    filled = fields_of(election_set.name, copy.definition, ctx.zone, terms, statements)
+    return with_question_groups(filled, copy)
 
 
 async def _with_voters_of(ctx: DeskContext, election: Election, filled: FormFields) -> FormFields:
@@ -215,7 +239,7 @@ async def edit(ctx: DeskContext) -> Response:
 
 @desk_page
 async def edit_sealed(ctx: DeskContext) -> Response:
-    """Show a sealed election's file as a form."""
+    """Show the file of a sealed election or a set as a form."""
     file = ctx.query("file")
     setup, written = load_setup(ctx.desk.folder, file)
     # The form names the attachments by hash.
@@ -225,7 +249,7 @@ async def edit_sealed(ctx: DeskContext) -> Response:
     if written.ignores_weights:
         filled["weighted"] = ["no"]
     filled["file"] = [file]
-    form = asking_for_meanings(filled, written)
+    form = asking_for_meanings(with_question_groups(filled, written), written)
     if not written.definition.named_voters:
         return await _show_form(ctx, form)
 
@@ -271,8 +295,8 @@ async def _save(ctx: DeskContext) -> Response:
     if ctx.form.is_set("voters"):
         filled = await ctx.desk.members(partial(voter_choice.with_listed_voters, filled=filled))
     election, table = read_form(filled)
-    if election.sealed:
-        return await _save_sealed(ctx, election, table)
+    if election.sealed or election.is_set:
+        return await _save_file(ctx, election, table)
     return await _save_draft(ctx, election)
 
 
@@ -284,7 +308,7 @@ async def _with_short_name(ctx: DeskContext) -> FormFields:
     if not title:
         raise FormError(FieldError("title", lazy("Fill in this field.")))
     elections = ctx.client.list_elections(page_size=PAGE_SIZE, past_decisions=False)
-    taken = {election.name async for election in elections}
+    taken = announced_names([election async for election in elections])
     candidates = (name for name in names_for(title) if name not in taken)
     free_name = next(candidates)
     while await find_election(ctx, free_name) is not None:  # a past decision has it
@@ -295,32 +319,50 @@ async def _with_short_name(ctx: DeskContext) -> FormFields:
 async def _save_draft(ctx: DeskContext, election: WrittenElection) -> Response:
     """Save the draft, unless that would replace one that the officer has not seen."""
     seen_hash = read_seen_hash(ctx.form, "replaces")
+    folder = ctx.desk.folder
     saved = await ctx.desk.run(
-        lambda client: drafting.save_draft(client, ctx.desk.folder, election, replaces=seen_hash)
+        lambda client: drafting.save_draft(client, folder, election, replaces=seen_hash)
     )
     if saved.act.outcome == ActionOutcome.DONE:
         await _carry_call(ctx, Source(SourceKind.DRAFT, election.name))
+        if file := ctx.form.value("file"):
+            await ctx.desk.run(lambda client: draft_places.drop_set_file(client, folder, file))
         return redirect("/draft", name=election.name)
     if saved.act.outcome != ActionOutcome.DRAFT_CHANGED:
         return await _show_refusal(ctx, 409, "name", action_error(saved.act)[1])
-    # The form now carries the other draft's hash, so saving it again replaces that draft.
-    filled = {**ctx.filled, "replaces": [to_base64(saved.draft.definition_hash)]}
+    return await _show_other_draft(ctx, saved.draft)
+
+
+async def _show_other_draft(ctx: DeskContext, draft: Draft) -> Response:
+    """Report that the cluster has a draft of that name. The next submission replaces it."""
+    filled = {**ctx.filled, "replaces": [to_base64(draft.definition_hash)]}
     error = FieldError("name" if ctx.form.text("name") else "title", _DRAFT_EXISTS)
-    draft_url = f"/draft?{urlencode({'name': election.name})}"
+    draft_url = f"/draft?{urlencode({'name': draft.name})}"
     return await _show_form(ctx, filled, 409, errors=[error], existing_draft_url=draft_url)
 
 
-async def _save_sealed(ctx: DeskContext, election: WrittenElection, table: Table) -> Response:
-    """Write a sealed election into the officer's folder, where the trustees' files go too."""
+async def _save_file(ctx: DeskContext, election: WrittenElection, table: Table) -> Response:
+    """Write a sealed election or a set into the officer's folder."""
     folder = ctx.desk.folder
     file = ctx.form.value("file")
+    seen_hash = read_seen_hash(ctx.form, "replaces")
+
+    def save(client: Client) -> Path:
+        if not election.is_set:
+            return drafting.save_sealed(client, folder, election, table, file=file)
+        return draft_places.save_set(client, folder, election, table, file=file, replaces=seen_hash)
+
     try:
-        path = await ctx.desk.run(
-            lambda client: drafting.save_sealed(client, folder, election, table, file=file)
-        )
+        path = await ctx.desk.run(save)
+    except draft_places.UnseenDraftError as error:
+        return await _show_other_draft(ctx, error.draft)
     except FileExistsError as error:
         return await _show_conflict(ctx, error.args[0])
     await _carry_call(ctx, Source(SourceKind.FILE, path.name))
+    if election.is_set:
+        await ctx.desk.run(
+            lambda client: draft_places.drop_cluster_draft(client, folder, election.name, seen_hash)
+        )
     return redirect("/sealed", file=path.name)
 
 
@@ -335,8 +377,10 @@ async def _carry_call(ctx: DeskContext, saved: Source) -> None:
 async def _show_conflict(ctx: DeskContext, existing: Path) -> Response:
     """Report that the file exists. If it is a draft, the next submission replaces it."""
     try:
-        setup, _ = load_setup(ctx.desk.folder, existing.name)
+        setup, written = load_setup(ctx.desk.folder, existing.name)
         is_draft = setup.definition() is None
+        if written.is_set:  # its file stays as it is when it is announced
+            is_draft = await ctx.client.find_set(written.name) is None
     except LocalError:
         is_draft = False
     if not is_draft:
@@ -394,5 +438,6 @@ async def _show_form(  # noqa: PLR0913 - the form, and what to point out in it
         methods=METHOD_NAMES,
         method_fields=METHOD_FIELDS,
         details_in=details_in,
+        groups_of=groups_of,
     )
     return ctx.render_page(page, status)

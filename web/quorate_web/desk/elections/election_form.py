@@ -189,7 +189,7 @@ def fields_of(
     sealed: SealedTerms | None = None,
     statements: Mapping[str, str] | None = None,
 ) -> FormFields:
-    """Return the form's fields for an election.
+    """Return the form's fields for an election. `with_question_groups` adds those of a set.
 
     `sealed` has its terms if it is sealed, and `statements` the text of its long statements.
     """
@@ -227,6 +227,16 @@ def fields_of(
         filled["weighted"] = ["no"]
         for fields in questions:
             fields["weighted"] = ""
+    return with_questions(filled, questions)
+
+
+def with_question_groups(filled: FormFields, written: WrittenElection) -> FormFields:
+    """Return an election's form with the groups of the questions that are not for all."""
+    groups_by_id = written.question_groups
+    questions = [
+        {**fields, "groups": "\n".join(groups_by_id.get(fields["id"], ()))}
+        for fields in questions_in(filled)
+    ]
     return with_questions(filled, questions)
 
 
@@ -310,7 +320,8 @@ def questions_in(filled: FormFields) -> Sequence[Mapping[str, str]]:
         match = _QUESTION_FIELD.fullmatch(name)
         if match and values:
             number, field = match.groups()
-            questions.setdefault(int(number), {})[field] = values[0]
+            value = "\n".join(values) if field == "groups" else values[0]  # a box for each group
+            questions.setdefault(int(number), {})[field] = value
     return [questions[number] for number in sorted(questions)]
 
 
@@ -360,7 +371,8 @@ def read_form(filled: FormFields) -> tuple[WrittenElection, Table]:
     except ElectionFileError as error:
         field = _field_at(form, table, error.place)
         raise FormError(FieldError(field, _error_text(table, error))) from None
-    if election.sealed is None or not election.definition.uses_weights:
+    uses_weights = any(part.definition.uses_weights for part in election.parts or [election])
+    if election.sealed is None or not uses_weights:
         return election, table
     table["small"] = read_rare_weights(filled)
     if table["small"] == "accept":
@@ -382,7 +394,8 @@ def read_rare_weights(filled: FormFields) -> str:
 
 def read_questions(questions: Sequence[Mapping[str, str]]) -> tuple[Question, ...]:
     """Return questions from their fields, apart from any election. Raises FormError."""
-    election, _ = read_form(with_questions(_ANY_ELECTION, questions))
+    for_everybody = [{**fields, "groups": ""} for fields in questions]
+    election, _ = read_form(with_questions(_ANY_ELECTION, for_everybody))
     return election.definition.questions
 
 

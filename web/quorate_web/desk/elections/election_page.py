@@ -1,18 +1,20 @@
 """The page of an announced election: its state, its next step, and what officers can do with it.
 
-Most forms of the page are handled in other modules. They all come back here with `show_error`.
+A set has the same page, and so has each of its parts. Most forms of the page are handled in other
+modules. They all come back here with `show_error`.
 """
 
 import asyncio
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
+from functools import partial
 from pathlib import Path
 from urllib.parse import urlencode
 
 from starlette.responses import JSONResponse, Response
 
-from quorate_client import ElectionDetails, GetResultsOutcome, LocalError
+from quorate_client import ElectionDetails, ElectionSet, GetResultsOutcome, LocalError
 from quorate_client.validation import from_microseconds
 from quorate_counting.decision import runoff_candidates, runoff_question
 from quorate_counting.publishing.certificate import NamedVotes
@@ -21,8 +23,13 @@ from quorate_counting.publishing.rule_wording import describe_withdrawal
 from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.questions import Question
 from quorate_counting.result import QuorumCheck
+from quorate_office.election_sets import find_set
 from quorate_office.elections import restores
-from quorate_office.elections.closing import closing_warnings, paper_deadline_after_closing
+from quorate_office.elections.closing import (
+    closing_warnings,
+    doubt_about_closing,
+    paper_deadline_after_closing,
+)
 from quorate_office.elections.decisions import standing
 from quorate_office.elections.runoff import default_name
 from quorate_office.elections.voters import missing_members
@@ -42,6 +49,7 @@ from quorate_web.desk.elections.progress import progress_page
 from quorate_web.desk.elections.register import number_of
 from quorate_web.desk.elections.relay_state import progress_of, relay_of, trustee_page_hash
 from quorate_web.desk.elections.results import read_named_votes
+from quorate_web.desk.elections.set_page import PartRow, part_rows
 from quorate_web.desk.elections.status import ElectionStatus, read_status
 from quorate_web.desk.elections.turnout_chart import TurnoutChart, turnout_chart
 from quorate_web.desk.fields import FieldError, format_timestamp
@@ -107,6 +115,10 @@ class ElectionPage(Page):
     affected: restores.Affected | None
     """Set if a restore may have lost ballots."""
     code_count: CodeCountCard | None
+    districts: Sequence[PartRow]
+    """The parts of a set."""
+    whole_title: str
+    """The title of the set that it is a part of."""
 
     # The form that was just sent
     done: str
@@ -155,6 +167,19 @@ class ElectionPage(Page):
     """The checks before the run-off opens."""
 
 
+@dataclass(frozen=True, kw_only=True)
+class InterruptedSetPage(Page):
+    """A set whose opening was interrupted. Officers can finish that, or annul it."""
+
+    template = "desk/elections/set_interrupted.html"
+
+    election_set: ElectionSet
+    key: KeyState | None
+    error: Text | None
+    errors: Sequence[FieldError]
+    filled: FormFields = field(repr=False)
+
+
 @desk_page
 async def election(ctx: DeskContext) -> Response:
     """Show an election, or the progress of the job that announces or counts it."""
@@ -186,6 +211,9 @@ async def show_error(
 async def _show(
     ctx: DeskContext, name: str, error: Text | FieldError | None = None, *, is_stuck: bool = False
 ) -> Response:
+    election_set = await ctx.desk.run(partial(find_set, name=name))
+    if election_set is not None and election_set.unannounced:
+        return await _show_interrupted(ctx, election_set, error)
     status = await read_status(ctx, name)
     is_just_announced = ctx.query("then") == "invite"
     if is_just_announced and status.next_step == "invite" and not ctx.desk.sign_in_with:
@@ -196,7 +224,7 @@ async def _show(
     publication = status.publication
     relay = relay_of(ctx.desk, status.sealed) if status.next_step == "trustees" else None
     site = site_for(ctx.desk, ctx.desk.organisation, election.groups).rstrip("/")
-    has_public_link = "extend" in status.allowed and not election.meeting
+    has_public_link = "extend" in status.offered and not election.meeting
     page = ElectionPage(
         election_status=status,
         title=await _title(ctx, details),
@@ -207,7 +235,9 @@ async def _show(
         public_link=public_link(ctx.desk, name, election.groups) if has_public_link else None,
         attempts=await count_attempts(ctx),
         affected=await _affected_by_restore(ctx, status),
-        code_count=await _code_count(ctx, details),
+        code_count=None if status.parts else await _code_count(ctx, details),
+        districts=part_rows(ctx, status),
+        whole_title=election_set.terms.title if election_set else "",
         done=ctx.query("done"),
         error=None if isinstance(error, FieldError) else error,
         errors=[error] if isinstance(error, FieldError) else [],
@@ -218,12 +248,12 @@ async def _show(
         unit=details.definition.weight_unit,
         list_unit=await _list_unit(ctx, status),
         missing=await _missing_members(ctx, status),
-        withdrawals=_withdrawal_offers(ctx, details),
+        withdrawals=[] if status.parts else _withdrawal_offers(ctx, details),
         ends=format_timestamp(from_microseconds(election.end_time.ToMicroseconds()), ctx.zone),
         zone=ctx.form.value("zone") or ctx.zone,
-        closing_warnings=[error_text(warning) for warning in closing_warnings(election)],
+        closing_warnings=await _closing_warnings(ctx, status),
         early_deadline=paper_deadline_after_closing(details),
-        key=await asyncio.to_thread(_key_state, ctx.desk.folder, status),
+        key=await asyncio.to_thread(_key_state, ctx.desk.folder, status, election_set),
         progress=await progress_of(ctx.desk, relay),
         setup_file=relay.setup.file.name if relay else "",
         has_mail_account=ctx.desk.organisation.mail.is_set_up,
@@ -237,6 +267,32 @@ async def _show(
         preflight=await _runoff_preflight(ctx, status, name),
     )
     return ctx.render_page(page, 200 if error is None else 422)
+
+
+async def _show_interrupted(
+    ctx: DeskContext, election_set: ElectionSet, error: Text | FieldError | None
+) -> Response:
+    key = None
+    if election_set.terms.is_sealed:
+        key_place = ElectionKey.find(ctx.desk.folder, election_set.terms.set_id)
+        key = await asyncio.to_thread(_read_key_state, key_place, is_needed=True)
+    page = InterruptedSetPage(
+        election_set=election_set,
+        key=key,
+        error=None if isinstance(error, FieldError) else error,
+        errors=[error] if isinstance(error, FieldError) else [],
+        filled=ctx.filled,
+    )
+    return ctx.render_page(page, 200 if error is None else 422)
+
+
+async def _closing_warnings(ctx: DeskContext, status: ElectionStatus) -> list[Text]:
+    election = status.details.election
+    warnings: Sequence[str] = closing_warnings(election)
+    if status.parts and "close" in status.allowed:
+        doubt = await ctx.desk.run(partial(doubt_about_closing, vote=election.name))
+        warnings = doubt.messages if doubt else []
+    return [error_text(warning) for warning in warnings]
 
 
 async def _title(ctx: DeskContext, details: ElectionDetails) -> str:
@@ -263,7 +319,7 @@ async def _affected_by_restore(
 ) -> restores.Affected | None:
     """Return what a restore means for the election, if it may have lost ballots."""
     election = status.details.election
-    if not election.HasField("restore") or election.meeting:
+    if not election.HasField("restore") or election.meeting or status.parts:
         return None
     return await ctx.desk.run(lambda client: restores.describe(client, ctx.desk.folder, election))
 
@@ -278,7 +334,7 @@ async def _code_count(ctx: DeskContext, details: ElectionDetails) -> CodeCountCa
 
 
 async def _chart(ctx: DeskContext, status: ElectionStatus) -> TurnoutChart | None:
-    if status.state != "OPEN":
+    if status.state != "OPEN" or status.parts:
         return None
     samples = await asyncio.to_thread(history, ctx.desk.folder, status.details)
     return turnout_chart(samples, status.details) if samples else None
@@ -305,7 +361,7 @@ async def _list_unit(ctx: DeskContext, status: ElectionStatus) -> str:
 
 
 async def _missing_members(ctx: DeskContext, status: ElectionStatus) -> list[Member]:
-    if not status.takes_corrections or ctx.is_refresh:
+    if not status.takes_corrections or status.is_part or ctx.is_refresh:
         return []
     name = status.details.election.name
     try:
@@ -326,20 +382,25 @@ def _withdrawal_offers(ctx: DeskContext, details: ElectionDetails) -> list[Withd
     return offers
 
 
-def _key_state(folder: Path, status: ElectionStatus) -> KeyState | None:
+def _key_state(
+    folder: Path, status: ElectionStatus, election_set: ElectionSet | None
+) -> KeyState | None:
     """Return the state of the officer's key, while the election needs it."""
     sealed = status.sealed
-    if sealed is None or not status.is_held:
+    if sealed is None or not status.is_held or status.is_part:
         return None
-    is_opening_due = bool(sealed.response.waits_for)
-    if not is_opening_due and "extend" not in status.allowed:
+    if not status.needs_key and "extend" not in status.allowed:
         return None
-    key = ElectionKey.find(folder, sealed.definition.election_id)
+    key_id = election_set.terms.set_id if election_set else sealed.definition.election_id
+    return _read_key_state(ElectionKey.find(folder, key_id), is_needed=status.needs_key)
+
+
+def _read_key_state(key: ElectionKey, *, is_needed: bool) -> KeyState:
     try:
         key_file = key.read()
     except LocalError:
         return KeyState(is_missing=True)
-    if not is_opening_due:  # the page refreshes itself, and testing a passphrase is slow
+    if not is_needed:  # the page refreshes itself, and testing a passphrase is slow
         return KeyState()
     return KeyState(has_passphrase=key_file.has_passphrase(), is_copy=key.is_copy)
 

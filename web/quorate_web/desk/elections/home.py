@@ -6,31 +6,39 @@ A new organisation sees the way to its first election instead.
 import asyncio
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
+from functools import partial
+from typing import NamedTuple
 
 from starlette.responses import Response
 
 from quorate_client import (
+    ElectionSet,
     ElectionState,
     LocalError,
     MeetingState,
     MeetingSummary,
     NotFound,
     QuorateError,
+    WrittenElection,
 )
 from quorate_common.data_format import DataFormat
 from quorate_office.checks.continuous.troubles import Kind, Trouble
+from quorate_office.election_sets import join_parts
 from quorate_office.elections import practice
 from quorate_office.elections.restores import open_restores
+from quorate_office.elections.set_drafts import interrupted_sets
 from quorate_office.mail.untold import Untold
 from quorate_office.organisation.settings import Organisation
 from quorate_office.register import new_year_offset_s
-from quorate_office.sealed.election_files import unannounced_elections
+from quorate_office.sealed.election_files import announced_names, unannounced_files
 from quorate_office.sealed.restored import held_elections
 from quorate_proto.v1.election_pb2 import Election, Restore
 from quorate_proto.v1.office_pb2 import Draft, RollFreeze
 from quorate_proto.v1.roll_pb2 import GetRollHeadResponse
 from quorate_web.desk.continuous_checks import TroubleReport, current_troubles, report_troubles
 from quorate_web.desk.elections.freezes import orphaned_freezes
+from quorate_web.desk.elections.progress import is_running
+from quorate_web.desk.elections.set_summary import was_interrupted
 from quorate_web.desk.elections.status import ElectionStatus, read_status
 from quorate_web.desk.hosting.chores import Chores, read_chores
 from quorate_web.desk.mail.mail_state import untold_removals
@@ -58,6 +66,14 @@ _DISABLING = {*_NO_MAJORITY, Kind.DESK_DISK, Kind.DESK_CERTIFICATE, Kind.CA_CERT
 _RUNNING = {ElectionState.OPEN, ElectionState.ANNOUNCED}
 
 
+class Setup(NamedTuple):
+    """The file of a sealed election or a set that is not announced yet."""
+
+    file: str
+    title: str
+    is_interrupted: bool
+
+
 @dataclass(frozen=True, kw_only=True)
 class HomePage(Page):
     """The desk's first page."""
@@ -71,8 +87,11 @@ class HomePage(Page):
     """The unfinished decisions, and the latest."""
     state_names: Mapping[int, str]
     drafts: Sequence[Draft]
-    setups: Sequence[tuple[str, str]]
-    """The file and the name of each sealed election that is not announced yet."""
+    setups: Sequence[Setup]
+    interrupted: Sequence[ElectionSet]
+    """The sets that lack some of their parts."""
+    being_opened: Sequence[str]
+    """The names of those on which this desk is working."""
     meetings: Sequence[MeetingSummary]
     has_members: bool
     is_nameless: bool
@@ -130,8 +149,24 @@ def _without(troubles: Sequence[Trouble], kinds: set[Kind]) -> list[Trouble]:
 async def _home_page(
     ctx: DeskContext, announced: Sequence[Election], troubles: Sequence[Trouble]
 ) -> HomePage:
-    elections = _by_urgency(ctx, announced)
-    drafts = [draft async for draft in ctx.client.list_drafts(page_size=PAGE_SIZE)]
+    names = announced_names(announced)
+    files = unannounced_files(ctx.desk.folder, names)
+    set_names = [written.name for written in files.values() if written.is_set]
+    interrupted = await ctx.desk.run(
+        partial(interrupted_sets, elections=announced, drafts=set_names)
+    )
+    interrupted_names = {election_set.name for election_set in interrupted}
+    waiting_parts = {part for election_set in interrupted for part in election_set.unannounced}
+    elections = [
+        election
+        for election in await _listed(ctx, announced)
+        if election.name not in interrupted_names
+    ]
+    drafts = [
+        draft
+        async for draft in ctx.client.list_drafts(page_size=PAGE_SIZE)
+        if draft.name not in waiting_parts
+    ]
     statuses = await asyncio.gather(
         *(_status(ctx, election) for election in elections[:MAX_DETAILED])
     )
@@ -140,14 +175,19 @@ async def _home_page(
     if not has_members:  # there is nothing to lose yet
         troubles = _without(troubles, {Kind.NO_BACKUP})
     settings_error = _settings_error(ctx)
-    announced_names = {election.name for election in announced}
     return HomePage(
         detailed=[status for status in statuses if status is not None],
         others=elections[MAX_DETAILED:],
         decisions=await _decisions(ctx, announced, roll_head),
         state_names={state.value: state.name for state in ElectionState},
         drafts=drafts,
-        setups=unannounced_elections(ctx.desk.folder, announced_names),
+        setups=[
+            await _setup(ctx, file, written)
+            for file, written in files.items()
+            if written.name not in interrupted_names
+        ],
+        interrupted=interrupted,
+        being_opened=[name for name in interrupted_names if is_running(ctx, name)],
         meetings=await _current_meetings(ctx, roll_head),
         has_members=has_members,
         is_nameless=not ctx.desk.organisation.name and not settings_error,
@@ -160,8 +200,13 @@ async def _home_page(
         on_hold=await ctx.desk.run(held_elections),
         attempts=await count_attempts(ctx),
         freezes=await orphaned_freezes(ctx),
-        removals=await untold_removals(ctx, announced_names),
+        removals=await untold_removals(ctx, names),
     )
+
+
+async def _setup(ctx: DeskContext, file: str, written: WrittenElection) -> Setup:
+    is_interrupted = written.is_set and await was_interrupted(ctx, written.name)
+    return Setup(file, written.definition.title, is_interrupted)
 
 
 def _settings_error(ctx: DeskContext) -> Text | None:
@@ -175,9 +220,13 @@ def _settings_error(ctx: DeskContext) -> Text | None:
 async def list_elections(ctx: DeskContext) -> Sequence[Election]:
     """Return the running elections by their end, and then the others, the latest first.
 
-    Decisions and the votes of meetings are left out.
+    Decisions and the votes of meetings are left out. A set stands in the place of its parts.
     """
-    return _by_urgency(ctx, await _announced(ctx))
+    return await _listed(ctx, await _announced(ctx))
+
+
+async def _listed(ctx: DeskContext, announced: Sequence[Election]) -> Sequence[Election]:
+    return _by_urgency(ctx, await ctx.desk.run(partial(join_parts, elections=announced)))
 
 
 async def _announced(ctx: DeskContext) -> list[Election]:

@@ -2,13 +2,14 @@
 
 The desk makes a key only as it sends the backup to the browser, and announces only with the
 passphrase, which no page shows once the key exists. So no election opens before its officer has
-both the backup and the words on paper.
+both the backup and the words on paper. A set of secret ballots has one key, and the same pages.
 """
 
 import asyncio
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import partial
+from typing import NamedTuple
 from urllib.parse import urlencode
 
 from starlette.responses import Response
@@ -18,18 +19,20 @@ from quorate_client import (
     ActionResult,
     Client,
     LocalError,
-    SealedElection,
     SealedStage,
     SealedTerms,
+    WrittenElection,
 )
 from quorate_common.messages import message_of
 from quorate_counting.definition import Definition
 from quorate_office.capacity import setup_warnings
+from quorate_office.election_sets import find_whole
+from quorate_office.elections import set_announcing
 from quorate_office.roll.directory import Member
 from quorate_office.roll.electorates.writing import Progress
 from quorate_office.sealed import announcing, key_holder, setups
 from quorate_office.sealed.election_files import load_setup
-from quorate_office.sealed.election_key import ElectionKey, WantedKey, parse_backup, unlock_file
+from quorate_office.sealed.election_key import ElectionKey, parse_backup, unlock_file
 from quorate_office.sealed.passphrase import suggest_passphrase
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_record.trustees.keystore import KeyFile
@@ -41,6 +44,12 @@ from quorate_web.desk.elections.key_backup import (
     backup_refusal,
     send_backup,
     sent_backup,
+)
+from quorate_web.desk.elections.set_summary import (
+    SetSummary,
+    review_set,
+    summarize_draft,
+    was_interrupted,
 )
 from quorate_web.desk.elections.stated_rules import StatedRules, stated_rules
 from quorate_web.desk.fields import FieldError
@@ -58,6 +67,26 @@ _KEY_ERRORS = {"key-busy", "key-is-copy", "key-missing", "opening-too-early"}
 """The codes of errors that stop the count, but say nothing about the ballots."""
 
 
+class DraftReview(NamedTuple):
+    """What announcing an election or a set would do. Without `seen`, a `problem` has hidden that.
+
+    Attributes:
+        announced_as: its name, if it is announced or is a set whose announcement has begun.
+    """
+
+    problem: Text | None
+    seen: str | None = None
+    voters: int | None = None
+    warnings: Sequence[str] = ()
+    announced_as: str = ""
+    districts: SetSummary | None = None
+
+    @property
+    def summary_id(self) -> str | None:
+        """A text that changes with the file, the number of voters and the number of warnings."""
+        return None if self.seen is None else f"{self.seen}-{self.voters}-{len(self.warnings)}"
+
+
 @dataclass(frozen=True, kw_only=True)
 class SecretDraftPage(Page):
     """A secret ballot's draft: first with the key's passphrase, then with the form that opens."""
@@ -70,6 +99,7 @@ class SecretDraftPage(Page):
     left_out: Mapping[str, int]
     """The size of each group that may not vote."""
     rules: StatedRules
+    districts: SetSummary | None
     voters: int | None
     named: Sequence[Member]
     warnings: Sequence[Text]
@@ -79,10 +109,10 @@ class SecretDraftPage(Page):
     seen: str | None
     """The hash of the election's file as this page shows it."""
     summary_id: str | None
-    """A text that changes with the file, the number of voters and the number of warnings."""
     is_checked: bool
     """Whether the page before had this very summary, so that it is not shown again."""
     is_frozen: bool
+    is_interrupted: bool
 
     has_key: bool
     lacks_key: bool
@@ -124,9 +154,9 @@ async def _show_draft(
         return redirect("/sealed", file=file)
     if job_page := progress.progress_page(ctx, written.name):
         return job_page
-    review, problem = await _review(ctx, setup)
-    if review is not None and review.is_done:
-        return redirect("/election", name=review.definition.title)
+    review = await (_review_set(ctx, setup, written) if written.is_set else _review(ctx, setup))
+    if review.announced_as:
+        return redirect("/election", name=review.announced_as)
 
     key = setups.key_of(setup)
     lacks_key = setups.lacks_key(setup)
@@ -134,33 +164,29 @@ async def _show_draft(
     if ctx.query("saved") and needs_new_key:
         errors = [_UNSAVED]
     suggested = ""
-    if needs_new_key and not problem:
+    if needs_new_key and not review.problem:
         suggested = suggest_passphrase(ctx.desk.folder, file)
 
-    voters = None
-    summary_id = None
-    warnings = list[Text]()
-    if review is not None:
-        voters = sum(weight_class.holders for weight_class in review.definition.classes)
-        summary_id = f"{review.seen}-{voters}-{len(review.warnings)}"
-        warnings = [error_text(warning) for warning in review.warnings]
+    summary_id = review.summary_id
     groups = written.definition.groups
     named, _ = await read_file_voters(ctx, setup, written)  # an error is the review's problem too
     page = SecretDraftPage(
         file=file,
         definition=written.definition,
         terms=written.sealed,
-        rules=stated_rules(ctx, written.definition, voters),
-        voters=voters,
+        rules=stated_rules(ctx, written.definition, review.voters),
+        districts=review.districts,
+        voters=review.voters,
         named=named,
         left_out=groups_left_out(await count_groups(ctx), written.definition),
-        warnings=warnings,
+        warnings=[error_text(warning) for warning in review.warnings],
         preflight=await check_before_opening(ctx, groups, _draft_url(file), is_secret=True),
-        problem=problem,
-        seen=None if review is None else review.seen,
+        problem=review.problem,
+        seen=review.seen,
         summary_id=summary_id,
         is_checked=key is not None and summary_id in {ctx.query("saved"), ctx.form.value("saved")},
         is_frozen=setup.definition() is not None,
+        is_interrupted=written.is_set and await was_interrupted(ctx, written.name),
         has_key=key is not None,
         lacks_key=lacks_key,
         suggested=suggested,
@@ -171,17 +197,42 @@ async def _show_draft(
     return ctx.render_page(page, status)
 
 
-async def _review(
-    ctx: DeskContext, setup: SetupFolder
-) -> tuple[announcing.Review | None, Text | None]:
+async def _review(ctx: DeskContext, setup: SetupFolder) -> DraftReview:
     """Return what announcing would do, with warnings about limits, and the error that stops it."""
     review = None
+    problem = None
+    limits: Sequence[str] = ()
     try:
         review = await ctx.desk.run(lambda client: announcing.review(client, setup))
         limits = await ctx.desk.run(lambda client: setup_warnings(client, setup))
     except LocalError as error:
-        return review, describe_error(error)
-    return review._replace(warnings=[*review.warnings, *limits]), None
+        problem = describe_error(error)
+    if review is None:
+        return DraftReview(problem)
+    return DraftReview(
+        problem,
+        seen=review.seen,
+        voters=sum(weight_class.holders for weight_class in review.definition.classes),
+        warnings=[*review.warnings, *limits],
+        announced_as=review.definition.title if review.is_done else "",
+    )
+
+
+async def _review_set(
+    ctx: DeskContext, setup: SetupFolder, written: WrittenElection
+) -> DraftReview:
+    review, problem = await review_set(ctx, setup)
+    districts = await summarize_draft(ctx, setup.file.name, written, review)
+    if review is None:
+        return DraftReview(problem, districts=districts)
+    return DraftReview(
+        problem,
+        seen=review.seen,
+        voters=review.voters,
+        warnings=review.all_warnings,
+        announced_as=written.name if review.begun else "",
+        districts=districts,
+    )
 
 
 def _draft_url(file: str) -> str:
@@ -192,18 +243,19 @@ def _draft_url(file: str) -> str:
 async def save_backup(ctx: DeskContext) -> Response:
     """Send a key's backup. A draft's key is made under the passphrase that its page shows."""
     if name := ctx.form.value("name"):
-        _, held_key = await _held(ctx, name)
+        held_key = await _find_key(ctx, name)
         back = f"/secret/key?{urlencode({'name': name})}"
         return await send_backup(ctx, name, held_key.read, held_key, back=back)
     file = ctx.form.value("file")
     passphrase = ctx.form.value("suggested")
     setup, written = load_setup(ctx.desk.folder, file)
     key = setups.key_of(setup)
+    make_key = set_announcing.make_key if written.is_set else announcing.make_key
 
     def make_or_read_key() -> KeyFile:
         if passphrase:
             with ctx.desk.connect() as client:
-                return announcing.make_key(client, setup, passphrase)
+                return make_key(client, setup, passphrase)
         if key is None:
             raise DeskError(lazy("That file is not there yet."))
         return key.read()
@@ -222,9 +274,14 @@ async def announce(ctx: DeskContext) -> Response:
         return await _show_draft(ctx, file, 422)
 
     def announce_draft(client: Client, report: Progress) -> ActionResult:
+        if written.is_set:
+            return set_announcing.announce(client, setup, passphrase, seen=seen, progress=report)
         return announcing.announce(client, setup, passphrase, seen=seen, progress=report).act
 
-    job = progress.Job(written.name, back_url=_draft_url(file), next_url=_draft_url(file))
+    if written.is_set:
+        job = progress.Job.for_set(written.name, back_url=_draft_url(file))
+    else:
+        job = progress.Job(written.name, back_url=_draft_url(file), next_url=_draft_url(file))
     try:
         result = await progress.run(ctx, job, announce_draft)
     except LocalError as error:
@@ -246,15 +303,16 @@ async def start_again(ctx: DeskContext) -> Response:
     """Give up a draft's key, and unfreeze the roll. With `discard`, delete the draft too."""
     file = ctx.form.value("file")
     discard = ctx.form.is_set("discard")
-    setup, _ = load_setup(ctx.desk.folder, file)
+    setup, written = load_setup(ctx.desk.folder, file)
     sealed.check_confirmed(ctx)
-    result = await ctx.desk.run(lambda client: setups.thaw(client, setup, discard=discard))
+    give_up = set_announcing.thaw if written.is_set else setups.thaw
+    result = await ctx.desk.run(lambda client: give_up(client, setup, discard=discard))
     next_page = redirect("/") if discard else redirect("/secret", file=file)
     return ctx.after_action(result, lambda: next_page)
 
 
-async def _held(ctx: DeskContext, name: str) -> tuple[SealedElection, ElectionKey]:
-    return await ctx.desk.run(lambda client: key_holder.find_held(client, ctx.desk.folder, name))
+async def _find_key(ctx: DeskContext, name: str) -> ElectionKey:
+    return await ctx.desk.run(lambda client: key_holder.find_key(client, ctx.desk.folder, name))
 
 
 @desk_page
@@ -263,7 +321,7 @@ async def download_backup(ctx: DeskContext) -> Response:
     name = ctx.query("name")
     if ctx.desk.hosted:
         return redirect("/secret/key", name=name)
-    _, key = await _held(ctx, name)
+    key = await _find_key(ctx, name)
     return await send_backup(ctx, name, key.read, key)
 
 
@@ -271,7 +329,7 @@ async def download_backup(ctx: DeskContext) -> Response:
 async def key_page(ctx: DeskContext) -> Response:
     """Offer an announced election's backup, and test the passphrase if one is sent."""
     name = ctx.form.value("name") or ctx.query("name")
-    _, key = await _held(ctx, name)
+    key = await _find_key(ctx, name)
     key_file = key.read()
     verdict = None
     errors = list[FieldError]()
@@ -296,10 +354,11 @@ async def restore(ctx: DeskContext) -> Response:
     """Put the key back from its backup."""
     name = ctx.form.value("name")
     passphrase = ctx.form.value("passphrase")
-    election, key = await _held(ctx, name)
+    key = await _find_key(ctx, name)
+    wanted = await ctx.desk.run(partial(key_holder.wanted_key, name=name))
     try:
         backup = parse_backup(sent_backup(ctx))
-        await asyncio.to_thread(key.restore, backup, WantedKey.of(election.definition), passphrase)
+        await asyncio.to_thread(key.restore, backup, wanted, passphrase)
     except LocalError as error:
         return await show_error(ctx, describe_error(error))
     return redirect("/election", name=name)
@@ -333,12 +392,19 @@ async def open_ballots(ctx: DeskContext) -> Response:
         )
 
     try:
-        election, key = await _held(ctx, name)
+        election, key = await ctx.desk.run(
+            lambda client: key_holder.find_held(client, ctx.desk.folder, name)
+        )
         if election.response.waits_for or election.stage == SealedStage.CLOSED:
             await asyncio.to_thread(unlock_file, key.read(), passphrase)  # a typo starts no job
         voters = sum(weight_class.holders for weight_class in election.definition.classes)
         job = progress.CountingJob(
-            name, back_url=page_url, next_url=page_url, voters=voters, respond=respond
+            name,
+            back_url=page_url,
+            next_url=page_url,
+            voters=voters,
+            is_set=await ctx.desk.run(partial(find_whole, name=name)) is not None,
+            respond=respond,
         )
         result = await progress.run(ctx, job, count)
     except LocalError as error:

@@ -48,12 +48,27 @@ class Job:
     """The election's size, if `total` counts something other than voters."""
     is_reported: bool = False
     """Whether an officer has seen the outcome."""
+    is_set: bool = False
+    """Whether it works through the parts of a set, which takes a while even with few voters."""
 
     @classmethod
     def for_draft(cls, name: str) -> Self:
         """Return the job that announces a plain election."""
         query = urlencode({"name": name})
         return cls(name, back_url=f"/draft?{query}", next_url=f"/election?{query}")
+
+    @classmethod
+    def for_set(cls, name: str, *, back_url: str) -> Self:
+        """Return the job that announces a set."""
+        query = urlencode({"name": name, "then": "invite"})
+        return cls(name, back_url=back_url, next_url=f"/election?{query}", is_set=True)
+
+    @property
+    def is_large(self) -> bool:
+        """Whether it may take so long that the officer should see its progress."""
+        if self.is_set:
+            return self.total > 0
+        return (self.voters or self.total) > MAX_AWAITED_VOTERS
 
 
 @dataclass(slots=True, kw_only=True)
@@ -83,6 +98,12 @@ def _jobs(ctx: DeskContext) -> dict[str, Job]:
     return ctx.desk.state.of(_Jobs).by_title
 
 
+def is_running(ctx: DeskContext, title: str) -> bool:
+    """Return whether this desk is announcing or counting an election."""
+    job = _jobs(ctx).get(title)
+    return job is not None and job.outcome is None
+
+
 def progress_page(ctx: DeskContext, title: str) -> Response | None:
     """Redirect to an election's job while it runs, or until somebody has seen it fail."""
     job = _jobs(ctx).get(title)
@@ -109,8 +130,7 @@ async def run(ctx: DeskContext, job: Job, work: Work) -> ActionResult | Response
     loop = asyncio.get_running_loop()
     deadline = loop.time() + AWAIT_S
     while job.outcome is None:
-        is_large = (job.voters or job.total) > MAX_AWAITED_VOTERS
-        if is_large and loop.time() > deadline:
+        if job.is_large and loop.time() > deadline:
             return redirect("/announcing", name=job.title)
         await asyncio.sleep(_POLL_S)
     job.is_reported = True

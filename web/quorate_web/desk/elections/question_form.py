@@ -43,6 +43,11 @@ def method_of(fields: Fields) -> CountingMethod:
     return find_method(fields.get("method", "")) or PLURALITY
 
 
+def groups_of(fields: Fields) -> list[str]:
+    """Return the groups that a question is only for. None are chosen if it is for all."""
+    return read_lines(fields.get("groups", ""))
+
+
 def question_table(prefix: str, fields: Fields) -> Table:
     """Convert a question to its table. `prefix` begins its fields' names. Raises FormError."""
     method = method_of(fields)
@@ -157,6 +162,7 @@ def _optional_settings(prefix: str, fields: Fields, choices: Sequence[str]) -> T
         settings[name] = rule_table(name, fields)
     for name in ("id", "ties", "default_option"):
         settings[name] = fields.get(name, "").strip()
+    settings["groups"] = groups_of(fields)
     settings["description"] = read_paragraphs(fields.get("description", ""))
     if fields.get("none_of_the_above"):
         # True stands for the usual name of that choice.

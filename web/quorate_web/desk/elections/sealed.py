@@ -141,7 +141,9 @@ async def show_setup(
     `errors` are about the trustees' addresses. `unsure` says that a confirmation is missing.
     """
     setup, written = load_setup(ctx.desk.folder, file)
-    if written.sealed is not None and written.sealed.key_holder:
+    if written.sealed is None:  # only a set has a file without being sealed
+        return redirect("/districts", file=file)
+    if written.sealed.key_holder:
         return redirect("/secret", file=file)
     if job_page := progress.progress_page(ctx, written.name):
         return job_page

@@ -9,8 +9,9 @@ import asyncio
 
 from starlette.responses import Response
 
-from quorate_client import ActionOutcome, ActionResult, LocalError
+from quorate_client import LocalError
 from quorate_common.messages import message_of
+from quorate_office.elections import manage
 from quorate_office.page_check import installed_manifest
 from quorate_office.sealed import actions, opening, setups
 from quorate_record.formats.archive import SUFFIX
@@ -56,11 +57,9 @@ async def upload_opening(ctx: DeskContext) -> Response:
 @desk_page
 async def approve_page(ctx: DeskContext) -> Response:
     """Sign the hash of this version's voting page."""
-    definition = await _definition(ctx, ctx.form.value("name"))
+    name = ctx.form.value("name")
     page_hash = hash_of(await asyncio.to_thread(installed_manifest))
-    result = await ctx.desk.run(lambda client: actions.approve_page(client, definition, page_hash))
-    if result is None:  # that hash was signed already
-        result = ActionResult(ActionOutcome.DONE)
+    result = await ctx.desk.run(lambda client: manage.approve_page(client, name, page_hash))
     title = lazy("The voting page's fingerprint is published")
     return ctx.after_action(result, lambda: ctx.show_message(title, Text(page_hash.hex())))
 

@@ -1,5 +1,6 @@
-"""An announced election's state, and the one step that its officers take next."""
+"""The state of an announced election or a set, and the one step that its officers take next."""
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from functools import partial
@@ -7,6 +8,7 @@ from typing import Literal
 
 from quorate_client import (
     ElectionDetails,
+    ElectionSet,
     ElectionState,
     GetResultsOutcome,
     NotFound,
@@ -16,6 +18,9 @@ from quorate_client.validation import from_microseconds
 from quorate_common.sample_members import is_practice
 from quorate_counting.publishing.corrections import swayed_by_disputes
 from quorate_counting.publishing.publication import Publication
+from quorate_counting.questions import Question
+from quorate_office.election_sets import is_part, require_announced
+from quorate_office.elections import set_state
 from quorate_office.elections.runoff import needs_runoff
 from quorate_office.elections.state import AnnouncedElection
 from quorate_office.publishing import read_publication
@@ -49,6 +54,8 @@ NextStep = Literal[
     "none",
 ]
 """The steps that a page can offer. `desk/status.html` has the heading and the text of each."""
+_STEPS_OF_A_PART = {"uncountable", "casting-vote", "write-ins", "runoff", "certificate", "none"}
+"""The steps that are taken for one part of a set. All others are on the whole set's page."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -60,6 +67,7 @@ class ElectionStatus(AnnouncedElection):
         runoff_name: the name of that run-off.
         has_page_changed: whether the signed page hash is not that of this version's booth.
         signs_in: whether members can sign in, and so need no invitation.
+        parts: those of a set; see `SetStatus`.
     """
 
     mail: MailState
@@ -67,6 +75,28 @@ class ElectionStatus(AnnouncedElection):
     has_page_changed: bool = False
     signs_in: bool = False
     runoff_name: str = ""
+    parts: Sequence["ElectionStatus"] = ()
+
+    @property
+    def is_part(self) -> bool:
+        """Whether it is one part of a set."""
+        return is_part(self.details.election)
+
+    @property
+    def offered(self) -> set[str]:
+        """The allowed actions that are on its own page."""
+        return self.allowed - set_state.WHOLE_ACTIONS if self.is_part else self.allowed
+
+    @property
+    def has_result(self) -> bool:
+        """Whether its result is published."""
+        return self.publication is not None
+
+    @property
+    def has_ballots_left(self) -> bool:
+        """Whether any voter has not voted."""
+        turnout = self.details.election.turnout
+        return turnout.voted < turnout.eligible
 
     @property
     def is_invited(self) -> bool:
@@ -135,16 +165,29 @@ class ElectionStatus(AnnouncedElection):
 
     @property
     def next_step(self) -> NextStep:
-        """The most urgent step: the first of this list that applies."""
-        is_running = self.state in {"ANNOUNCED", "OPEN"}
-        applies: dict[NextStep, bool] = {
+        """The most urgent step."""
+        for step, is_due in self.steps.items():
+            if is_due:
+                return step
+        return "certificate"
+
+    @property
+    def offered_step(self) -> NextStep:
+        """The step on its own page. A part has none while the next is for the whole set."""
+        step = self.next_step
+        return "follow" if self.is_part and step not in _STEPS_OF_A_PART else step
+
+    @property
+    def steps(self) -> dict[NextStep, bool]:
+        """Whether each step is due, the most urgent first."""
+        return {
             "none": self.state == "ANNULLED",
             "resume": self.sealed is not None and self.sealed.is_on_hold,
             "uncountable": self.sealed is not None and self.sealed.is_uncountable,
             "signatures": self.stage == "ANNOUNCED",
-            "invite": is_running and not self.is_invited,
+            "invite": self.is_running and not self.is_invited,
             "wait": self.state == "ANNOUNCED",
-            "follow": is_running,
+            "follow": self.is_running,
             "paper": self.awaits_paper,
             "open": self.is_held and self.stage in {"OPENING", "COUNTED"},
             "trustees": self.stage == "OPENING",
@@ -156,16 +199,131 @@ class ElectionStatus(AnnouncedElection):
             "confirm": self.stage == "PROVISIONAL",
             "runoff": self.needs_runoff and not self.has_runoff,
         }
-        for step, is_due in applies.items():
-            if is_due:
-                return step
-        return "certificate"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class SetStatus(ElectionStatus):
+    """A set as one election, without a result of its own. `sealed` is its slowest part's."""
+
+    @property
+    def standing(self) -> list[ElectionStatus]:
+        """The parts that are not annulled."""
+        return set_state.standing(self.parts)
+
+    @property
+    def allowed(self) -> set[str]:
+        """The actions that officers can take on all parts at once."""
+        return set_state.allowed_actions(self.parts)
+
+    @property
+    def half_done(self) -> set_state.HalfDone | None:
+        """The step that has reached only some parts."""
+        return set_state.half_done(self.parts)
+
+    @property
+    def latest_end(self) -> datetime:
+        """The end to which an interrupted extension has moved some parts."""
+        return set_state.latest_end(self.parts)
+
+    @property
+    def has_result(self) -> bool:
+        """Whether every part that stands has its result."""
+        return self.state == "PUBLISHED"
+
+    @property
+    def needs_key(self) -> bool:
+        """Whether any part waits for the officer's key."""
+        return any(part.needs_key for part in self.parts)
+
+    @property
+    def may_review(self) -> bool:
+        """Whether any part has write-ins that an officer can still review."""
+        return any(part.may_review for part in self.parts)
+
+    @property
+    def tied(self) -> list[Question]:
+        """The motions of all parts that wait for the chair's casting vote."""
+        return [question for part in self.parts for question in part.tied]
+
+    @property
+    def is_disputed(self) -> bool:
+        """Whether disputed ballots may have changed any part's outcome."""
+        return any(part.is_disputed for part in self.parts)
+
+    @property
+    def complaints_until(self) -> datetime | None:
+        """The end of the last part's time for complaints."""
+        return max(filter(None, (part.complaints_until for part in self.parts)), default=None)
+
+    @property
+    def has_ballots_left(self) -> bool:
+        """Whether any voter has not cast all their ballots."""
+        return any(part.has_ballots_left for part in self.standing)
+
+    @property
+    def takes_corrections(self) -> bool:
+        """Whether its page offers corrections."""
+        return "extend" in self.allowed
+
+    @property
+    def may_dispute(self) -> bool:
+        """Whether a dispute can still be noted in any part."""
+        return any(part.may_dispute for part in self.parts)
+
+    @property
+    def steps(self) -> dict[NextStep, bool]:
+        """Whether each step is due for any part. Only the whole set has invitations."""
+        of_parts = [part.steps for part in self.standing]
+        if not of_parts:
+            return {"none": True}
+        steps = {step: any(due[step] for due in of_parts) for step in of_parts[0]}
+        steps["invite"] = self.is_running and not self.is_invited
+        return steps
 
 
 async def read_status(ctx: DeskContext, name: str) -> ElectionStatus:
-    """Return an election's status. Raises NotFound."""
-    details = await ctx.client.get_election_details(name, as_officer=True)
+    """Return the status of an election or a set. Raises NotFound, and Refused if interrupted."""
+    try:
+        details = await ctx.client.get_election_details(name, as_officer=True)
+    except NotFound:
+        election_set = await ctx.client.find_set(name)
+        if election_set is None or election_set.name != name:
+            raise
+        return await _read_set_status(ctx, election_set)
+    mail = await mail_state(ctx, details.election)
+    return await _read_election_status(ctx, details, mail, checks_page=not details.election.part_of)
+
+
+async def _read_set_status(ctx: DeskContext, election_set: ElectionSet) -> SetStatus:
+    require_announced(election_set)
+    if not election_set.parts:
+        raise NotFound(f"{election_set.name} is annulled")
+    mail = await mail_state(ctx, election_set.as_election())
+    parts = list[ElectionStatus]()
+    for part in election_set.parts:  # in turn, since the nodes limit one client's parallel reads
+        details = await ctx.client.get_election_details(part.name, as_officer=True)
+        parts.append(await _read_election_status(ctx, details, mail, checks_page=False))
+    slowest = set_state.slowest(parts)
+    # The page's hash is signed part by part, so the last has it only if all have.
+    last = (set_state.standing(parts) or parts)[-1]
+    return SetStatus(
+        details=set_state.whole_details(election_set, parts),
+        sealed=slowest.sealed,
+        state=slowest.state,
+        publication=None,
+        mail=mail,
+        has_page_changed=last.is_running and await _has_page_changed(ctx, last.sealed),
+        signs_in=slowest.signs_in,
+        has_runoff=False,
+        parts=parts,
+    )
+
+
+async def _read_election_status(
+    ctx: DeskContext, details: ElectionDetails, mail: MailState, *, checks_page: bool
+) -> ElectionStatus:
     election = details.election
+    name = election.name
     sealed = None
     if election.sealed:
         sealed = await ctx.client.get_sealed_election(name, e=election.sealed)
@@ -175,13 +333,14 @@ async def read_status(ctx: DeskContext, name: str) -> ElectionStatus:
             partial(with_rounds, publication=publication, result_page="/election")
         )
     runoff = _runoff_name(publication)
+    serves_page = checks_page and state in {"ANNOUNCED", "OPEN"}
     return ElectionStatus(
         details=details,
         sealed=sealed,
         state=state,
         publication=publication,
-        mail=await mail_state(ctx, election),
-        has_page_changed=state in {"ANNOUNCED", "OPEN"} and await _has_page_changed(ctx, sealed),
+        mail=mail,
+        has_page_changed=serves_page and await _has_page_changed(ctx, sealed),
         signs_in=bool(ctx.desk.organisation.sign_in),
         has_runoff=bool(runoff),
         runoff_name=runoff,

@@ -8,19 +8,28 @@ import asyncio
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from functools import partial
 from urllib.parse import urlencode
 
 from starlette.responses import Response
 
 from quorate_client import NotFound
 from quorate_counting.definition import Definition
+from quorate_office.election_sets import find_whole
 from quorate_office.election_toml import write_attachments
 from quorate_office.elections.drafting import definition_of
+from quorate_office.elections.set_drafts import join_definitions, named_parts
 from quorate_office.i18n import LANGUAGES
 from quorate_office.sealed.election_files import FILE_SUFFIX, load_setup
 from quorate_proto.v1.election_pb2 import Election
 from quorate_record.anonymity import is_rare_weight
 from quorate_web.desk.elections.attachments import long_statements
+from quorate_web.desk.elections.set_summary import (
+    SetSummary,
+    part_source,
+    summarize,
+    summarize_draft,
+)
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.ballot_form import (
     AnswerError,
@@ -75,10 +84,46 @@ class TrialReviewPage(Page):
     preview: str
 
 
+@dataclass(frozen=True, kw_only=True)
+class SetBallotsPage(Page):
+    """The choice among the ballots of a set."""
+
+    template = "desk/elections/set_ballots.html"
+
+    title: str
+    districts: SetSummary
+    back_url: str
+
+
 @desk_page
 async def ballot(ctx: DeskContext) -> Response:
     """Show the ballot: empty, or with the answers that come back from the review."""
-    return await _show_ballot(ctx, ctx.form.value("election") or ctx.query("name"))
+    name = ctx.form.value("election") or ctx.query("name")
+    if choice := await _choice_of_ballots(ctx, name):
+        return ctx.render_page(choice)
+    return await _show_ballot(ctx, name)
+
+
+async def _choice_of_ballots(ctx: DeskContext, name: str) -> SetBallotsPage | None:
+    """Return the page that lists each group's ballots, if `name` is a set or its file."""
+    if name.endswith(FILE_SUFFIX):
+        _, written = load_setup(ctx.desk.folder, name)
+        if not written.is_set:
+            return None
+        districts = await summarize_draft(ctx, name, written)
+        title = written.definition.title
+        return SetBallotsPage(title=title, districts=districts, back_url=_file_url(name))
+
+    election_set = await ctx.desk.run(partial(find_whole, name=name))
+    if election_set is None or not election_set.parts:
+        return None
+    parts = [await ctx.client.get_election_details(part.name) for part in election_set.parts]
+    title = election_set.terms.title
+    whole = join_definitions(title, [part.definition for part in parts]).definition
+    sources = [(part.definition, part.election.name, None) for part in parts]
+    districts = await summarize(ctx, whole, sources)
+    back_url = f"/election?{urlencode({'name': name})}"
+    return SetBallotsPage(title=title, districts=districts, back_url=back_url)
 
 
 @desk_page
@@ -145,11 +190,9 @@ async def _find_definition(ctx: DeskContext, name: str) -> tuple[Definition, str
 
     Raises NotFound or LocalError.
     """
-    if name.endswith(FILE_SUFFIX):
-        _, written = load_setup(ctx.desk.folder, name)
-        # No node has the attachments yet.
-        await asyncio.to_thread(write_attachments, ctx.desk.folder, written.attachments)
-        return written.definition, f"/sealed?{urlencode({'file': name})}"
+    file = name.partition("/")[0]
+    if file.endswith(FILE_SUFFIX):
+        return await _definition_in_file(ctx, file, name), _file_url(file)
     query = urlencode({"name": name})
     try:
         draft = await ctx.client.get_draft(name)
@@ -157,3 +200,20 @@ async def _find_definition(ctx: DeskContext, name: str) -> tuple[Definition, str
         details = await ctx.client.get_election_details(name)
         return details.definition, f"/election?{query}"
     return definition_of(draft), f"/draft?{query}"
+
+
+async def _definition_in_file(ctx: DeskContext, file: str, source: str) -> Definition:
+    """Return a file's definition, or that of the part of its set that `source` names."""
+    _, written = load_setup(ctx.desk.folder, file)
+    # No node has the attachments yet.
+    await asyncio.to_thread(write_attachments, ctx.desk.folder, written.attachments)
+    if not written.is_set:
+        return written.definition
+    for number, part in enumerate(named_parts(written, ctx.desk.organisation.language), 1):
+        if source == part_source(file, number):
+            return part.definition
+    raise NotFound(f"{file} has no such ballot")
+
+
+def _file_url(file: str) -> str:
+    return f"/sealed?{urlencode({'file': file})}"

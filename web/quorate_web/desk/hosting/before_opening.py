@@ -40,7 +40,9 @@ from quorate_web.server.request import redirect
 PATH = "/preflight"
 GRACE_S = 0.3
 """How long a page waits for tests that have just begun. A script or a button fetches the rest."""
-_RETURN_PATHS = frozenset({"/draft", "/secret", "/sealed", "/election", "/meeting", PATH})
+_RETURN_PATHS = frozenset(
+    {"/draft", "/districts", "/secret", "/sealed", "/election", "/meeting", PATH}
+)
 """The pages that show the card. Its form returns to no other, so it is no open redirect."""
 _RETURN_PARAMETERS = frozenset({"name", "file", "secret"})
 

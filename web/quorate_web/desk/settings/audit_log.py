@@ -47,7 +47,7 @@ async def log(ctx: DeskContext) -> Response:
     election_name = ctx.query("election")
     actions = audit_log.actions
     if election_name:
-        actions = _about(actions, election_name, names)
+        actions = _about(actions, await _with_parts(ctx, election_name), names)
     table = paginate(ctx, actions[::-1])
     shown = with_election_names(replace(audit_log, actions=table.rows), names)
     page = AuditLogPage(
@@ -62,19 +62,24 @@ async def log(ctx: DeskContext) -> Response:
     return ctx.render_page(page)
 
 
+async def _with_parts(ctx: DeskContext, name: str) -> list[str]:
+    """Return an election's name, and those of its parts if it is a set."""
+    election_set = await ctx.client.find_set(name)
+    if election_set is None or election_set.name != name:
+        return [name]
+    return [name, *(part.name for part in election_set.terms.parts)]
+
+
 def _about(
-    actions: Sequence[AuditLogEntry], name: str, names_by_hash: Mapping[str, str]
+    actions: Sequence[AuditLogEntry], names: Sequence[str], names_by_hash: Mapping[str, str]
 ) -> list[AuditLogEntry]:
-    """Return the actions on an election. Those on a sealed one have its hash, and no name."""
-    for election_hash, sealed_name in names_by_hash.items():
-        if sealed_name == name:
-            return [
-                action
-                for action in actions
-                if action.object.get("election") == election_hash
-                or action.object.get("name") == name
-            ]
-    return [action for action in actions if action.object.get("name") == name]
+    """Return the actions on some elections. Those on a sealed one have its hash, and no name."""
+    hashes = [election_hash for election_hash, name in names_by_hash.items() if name in names]
+    return [
+        action
+        for action in actions
+        if action.object.get("election") in hashes or action.object.get("name") in names
+    ]
 
 
 @desk_page

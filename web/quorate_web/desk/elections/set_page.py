@@ -1,0 +1,43 @@
+"""What the page of an announced set has besides an election's: each part's turnout and result."""
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from quorate_counting.publishing.percentages import percentage
+from quorate_counting.publishing.sections import Section, sections
+from quorate_web.desk.elections.status import ElectionStatus
+from quorate_web.desk.request import DeskContext
+from quorate_web.server.remarks import remarks_for
+
+
+class PartRow(NamedTuple):
+    """One part of a set.
+
+    Attributes:
+        share: its turnout as a percentage.
+        has_quorum: whether all its quorums are reached. None if it has none.
+    """
+
+    status: ElectionStatus
+    share: str
+    has_quorum: bool | None
+    outcomes: Sequence[Section]
+    remarks: Sequence[str]
+
+
+def part_rows(ctx: DeskContext, status: ElectionStatus) -> list[PartRow]:
+    """Return a row for each part of a set. An election has none."""
+    rows = list[PartRow]()
+    for part in status.parts:
+        turnout = part.details.election.turnout
+        quorums = part.details.quorums.values()
+        publication = part.publication
+        row = PartRow(
+            status=part,
+            share=percentage(turnout.voted, turnout.eligible, gettext=ctx.gettext),
+            has_quorum=all(check.met for check in quorums) if quorums else None,
+            outcomes=sections(publication, ctx.gettext) if publication else [],
+            remarks=remarks_for(ctx, publication) if publication else [],
+        )
+        rows.append(row)
+    return rows
