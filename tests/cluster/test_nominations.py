@@ -15,16 +15,17 @@ from quorate_counting.questions import AWAITED_CANDIDATES
 from quorate_office import sharing
 from quorate_office.election_toml import read_election_file
 from quorate_office.election_toml.attachments import MAX_SOURCE_BYTES
-from quorate_office.elections import drafting
+from quorate_office.elections import deleting, drafting, manage, set_announcing, set_drafts
 from quorate_office.erasure import Eraser
 from quorate_office.folder_backup import backup_files
 from quorate_office.meetings import votes
 from quorate_office.meetings.codes import creating, follow_members
-from quorate_office.nomination_records import Records, Source, SourceKind, read_calls
+from quorate_office.nomination_records import Records, Source, SourceKind, find_call, read_calls
 from quorate_office.nominations import answers, calls, filling
 from quorate_office.roll.credentials import codes_in
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.languages import set_language
+from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.store.database import STORE_FILE, Store
 from quorate_record.meetings import MeetingTerms
 from quorate_web.desk.portal import nominate
@@ -443,6 +444,45 @@ def test_the_call_goes_with_a_draft_that_becomes_a_secret_ballot(called, name):
     assert "Nominations are still open" in called.officer.open(secret_page)
     called.officer.press("Discard the draft", {"sure": "yes"})
     assert called.rows() == 0
+
+
+@extended
+def test_only_a_district_nominates_its_delegate(club, name):
+    both = {"groups": ["members", "guests"]}
+    club.save_draft(name, both)
+    club.call()
+    club.phone(ANN).stand(office=0)
+    club.officer.open(f"/draft/edit?name={name}")
+    club.officer.press("Save and check", both | {"q1.groups": "guests"})
+    club.officer.follow("Nominations")
+    club.list_url = club.officer.url
+    [call] = [call for call in read_calls(club.folder) if call.election == name]
+    setup = SetupFolder(club.folder / call.source.name)
+    with pytest.raises(LocalError, match="has no candidates yet"):
+        set_announcing.announce(club.client, setup)
+
+    assert TREASURER not in Phone(club.portal).open(link_in(club.mails(ANN)[-1]))
+    club.phone("Gus Guest").stand(office=1)
+    club.fill()
+    parts = [part.definition for part in setup.written().parts]
+    assert [(part.groups, part.questions[0].choices) for part in parts] == [
+        (("guests", "members"), (ANN,)),
+        (("guests",), ("Gus Guest",)),
+    ]
+    warnings = set_drafts.review(club.client, setup).warnings
+    assert "nominations-open" in [warning.code for warning in warnings]
+
+    set_announcing.announce(club.client, setup)
+    assert "Put on the ballot" not in club.show_list()
+    setup.file.unlink()
+    club.deliver()
+    club.officer.open(f"/election?name={name}")
+    assert "Gus Guest" in club.officer.follow("Nominations")
+    manage.close(club.client, name)
+    for part in club.client.find_set(name).parts:
+        club.client.wait_results(part.name)
+    deleting.delete(club.client, club.folder, name)
+    assert find_call(club.folder, name) is None
 
 
 @extended

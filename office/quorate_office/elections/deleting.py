@@ -95,7 +95,7 @@ def _delete(
     delete_attachments(folder, attachments_of(questions))  # the cluster keeps them
     if details.election.electorate:
         delete_spent_secrets(client, codes_in(folder))
-    call = find_call(folder, name)
+    call = find_call(folder, details.election.part_of or name)
     if call and call.source.kind != SourceKind.MEETING:  # the desk's job deletes a meeting's
         forget_call(folder, call.source)
     return ActionResult(ActionOutcome.DONE), was_deleted

@@ -22,6 +22,8 @@ from quorate_office.election_sets import about_part, require_announced
 from quorate_office.elections.drafting import draft_or_empty
 from quorate_office.elections.runoff import sealed_terms
 from quorate_office.letters.wording import Wording
+from quorate_office.nomination_checks import draft_warnings
+from quorate_office.nomination_records import Source, SourceKind
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
@@ -183,6 +185,8 @@ def review(client: Client, setup: SetupFolder) -> SetReview:
     folder = (setup.codes_file or setup.file).parent
     warnings = [*written.warnings, *_group_warnings(written, voters)]
     warnings += capacity_warnings(client, folder, written.definition, is_sealed=is_sealed)
+    source = Source(SourceKind.FILE, setup.file.name)
+    warnings += draft_warnings(client, folder, source, written.definition.questions)
     facts = client.read_cluster_facts() if is_sealed else None
     reviews = list[PartReview]()
     preview = None

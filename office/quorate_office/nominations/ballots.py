@@ -7,6 +7,7 @@ from typing import cast
 
 from quorate_client import (
     ActionOutcome,
+    Client,
     LocalError,
     LoginId,
     Meeting,
@@ -19,6 +20,7 @@ from quorate_client.files.io import read_toml
 from quorate_common.messages import message_of
 from quorate_counting.definition import Definition, DefinitionError
 from quorate_counting.questions import Question
+from quorate_office.election_sets import election_or_set, find_whole, require_announced
 from quorate_office.election_toml import (
     ElectionFileError,
     Table,
@@ -27,6 +29,7 @@ from quorate_office.election_toml import (
     write_attachments,
 )
 from quorate_office.elections import drafting
+from quorate_office.elections.set_drafts import join_definitions
 from quorate_office.meetings.agenda import reword_vote
 from quorate_office.meetings.votes import is_unopened
 from quorate_office.nomination_checks import keyed_questions, meeting_questions
@@ -54,6 +57,7 @@ class Ballot:
         questions: those that take nominations, by key.
         editable: the keys of those that can still get candidates.
         named: the login ids of the voters, if a draft names them instead of `groups`.
+        question_groups: the groups of each question that is not for all, by key.
         takes_call: whether a call can be made.
         has_attachments: whether candidates can have photos and long statements.
         voting_us: the time by which nominations must be over for the vote's dates to hold, or 0.
@@ -67,6 +71,9 @@ class Ballot:
     groups: Collection[str]
     editable: Collection[str] = ()
     named: Collection[str] = ()
+    question_groups: Mapping[str, Collection[str]] = field(
+        default_factory=dict[str, Collection[str]]
+    )
     takes_call: bool = False
     has_attachments: bool = True
     voting_us: int = 0
@@ -75,7 +82,8 @@ class Ballot:
 
     def may_nominate(self, member: Member, key: str) -> bool:
         """Return whether a member may nominate for a question: they may vote on it."""
-        is_voter = member.group in self.groups or member.login_id in self.named
+        groups = self.question_groups.get(key, self.groups)
+        is_voter = member.group in groups or member.login_id in self.named
         return is_voter and key in self.questions
 
 
@@ -94,22 +102,38 @@ def read_ballot(directory: Directory, source: Source, election: str = "") -> Bal
     setup, written = load_setup(directory.store.folder, source.name)
     if setup.definition() and drafting.election_or_empty(directory.client, written.name).name:
         return _read_announced(directory, written.name)
+    if written.is_set and find_whole(directory.client, written.name):
+        return _read_announced(directory, written.name, written)
     return _of_draft(
-        written.name,
-        written.definition,
+        written,
         setups.named_members(directory.client, setup, written),
         None if setup.definition() else partial(_save_file, directory, setup, written),
     )
 
 
-def _read_announced(directory: Directory, name: str) -> Ballot | None:
+def _read_announced(
+    directory: Directory, name: str, set_draft: WrittenElection | None = None
+) -> Ballot | None:
+    """Return the ballot of an election or a set. `set_draft` also has the parts that it lacks."""
+    client = directory.client
     try:
-        details = directory.client.get_election_details(name, as_officer=True)
+        election = election_or_set(client, name)
     except NotFound:
         return None
-    if details.election.HasField("delete_time"):
+    if election.HasField("delete_time"):
         return None
-    return replace(_of_draft(name, details.definition, (), None), is_settled=True)
+    written = set_draft or _read_election(client, name)
+    return replace(_of_draft(written, (), None), is_settled=True)
+
+
+def _read_election(client: Client, name: str) -> WrittenElection:
+    election_set = find_whole(client, name)
+    if election_set is None:
+        return WrittenElection(name, client.get_election_details(name, as_officer=True).definition)
+    parts = [client.get_election_details(part.name).definition for part in election_set.parts]
+    if not parts:  # its announcement is interrupted
+        require_announced(election_set)
+    return replace(join_definitions(election_set.terms.title, parts), name=name)
 
 
 def _read_draft(directory: Directory, name: str) -> Ballot | None:
@@ -122,20 +146,23 @@ def _read_draft(directory: Directory, name: str) -> Ballot | None:
         voters = named_voters.draft_voters(directory.client, directory.codes, name)
     logins = [LoginId(member.login_id) for member in voters]
     written = WrittenElection(name, definition, voters=logins)
-    return _of_draft(name, definition, voters, partial(_save_draft, directory, written))
+    return _of_draft(written, voters, partial(_save_draft, directory, written))
 
 
-def _of_draft(
-    name: str, definition: Definition, voters: Collection[Member], save: Save | None
-) -> Ballot:
+def _of_draft(written: WrittenElection, voters: Collection[Member], save: Save | None) -> Ballot:
+    definition = written.definition
     questions = keyed_questions(definition.questions)
     return Ballot(
-        election=name,
+        election=written.name,
         title=definition.title,
         questions=questions,
         groups=definition.groups,
         editable=set(questions) if save else (),
         named={member.login_id for member in voters},
+        question_groups={
+            question_key(question_id): groups
+            for question_id, groups in written.question_groups.items()
+        },
         takes_call=save is not None,
         voting_us=definition.opens_us or definition.ends_us,
         save=save,
@@ -215,7 +242,7 @@ def _save_file(
     folder = directory.store.folder
     write_attachments(folder, attachments)
     table = read_toml(setup.file)
-    if setup.election()[0] != written:
+    if setup.written() != written:
         raise _draft_changed()
     old_questions = written.definition.questions
     tables = cast("list[Table]", table["questions"])

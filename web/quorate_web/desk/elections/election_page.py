@@ -229,7 +229,9 @@ async def _show(
         election_status=status,
         title=await _title(ctx, details),
         decision=await number_of(ctx, name) if election.is_decision else None,
-        call=await asyncio.to_thread(find_call, ctx.desk.folder, election.meeting or name),
+        call=await asyncio.to_thread(
+            find_call, ctx.desk.folder, election.meeting or election.part_of or name
+        ),
         voting_site=site,
         auditors_link=await _auditors_link(ctx, status, site),
         public_link=public_link(ctx.desk, name, election.groups) if has_public_link else None,
