@@ -20,6 +20,8 @@ from typing import Literal, NamedTuple
 from quorate_client import LocalError
 from quorate_office.store.database import STORE_FILE, Store
 from quorate_office.store.locks import retrying
+from quorate_office.store.released import Documents
+from quorate_office.store.schema.documents import ATTACHMENTS
 from quorate_proto.signing.folding import fold
 
 # ruff: noqa: S608 - only constants are put into statements
@@ -303,20 +305,34 @@ def find_call(folder: Path, election: str) -> Call | None:
     return None
 
 
-def forget_call(folder: Path, source: Source) -> None:
-    """Delete the call of a draft or a meeting, with its nominations and the record of its mail."""
+def forget_call(folder: Path, source: Source, *, keeps_ballot: bool = False) -> None:
+    """Delete the call of a draft or a meeting, with its nominations and the record of its mail.
+
+    Unless it `keeps_ballot`, the nominees' files that a secret ballot's draft names go too.
+    """
     for call in read_calls(folder):
         if call.source == source:
-            retrying(partial(_delete_call, folder, call))
+            retrying(partial(_delete_call, folder, call, keeps_ballot=keeps_ballot))
 
 
-def _delete_call(folder: Path, call: Call) -> None:
+def _delete_call(folder: Path, call: Call, *, keeps_ballot: bool) -> None:
     with Store(folder) as store:
+        if not keeps_ballot:
+            _delete_attachments(store, Records(store).nominations(call))
         with store.transaction() as database:
             database.execute("DELETE FROM nomination_calls WHERE id = ?", (call.id,))
             for table in ("mail_batches", "mail_problems"):
                 database.execute(f"DELETE FROM {table} WHERE election = ?", (call.mail_name,))
         store.scrub()
+
+
+def _delete_attachments(store: Store, nominations: Sequence[Nomination]) -> None:
+    attachments = Documents(store, ATTACHMENTS)
+    stored_names = set(attachments.names())
+    for nomination in nominations:
+        for digest in (nomination.photo, sha256(nomination.statement.encode()).hexdigest()):
+            if f"attachments/{digest}" in stored_names:
+                attachments.delete(f"attachments/{digest}")
 
 
 def forget_nominee(folder: Path, names: Collection[str]) -> None:

@@ -13,7 +13,7 @@ from quorate_client import LocalError, Unsupported
 from quorate_common.data_format import DataFormat
 from quorate_counting.questions import AWAITED_CANDIDATES
 from quorate_office import sharing
-from quorate_office.election_toml import read_election_file
+from quorate_office.election_toml import read_attachment, read_election_file
 from quorate_office.election_toml.attachments import MAX_SOURCE_BYTES
 from quorate_office.elections import deleting, drafting, manage, set_announcing, set_drafts
 from quorate_office.erasure import Eraser
@@ -428,7 +428,7 @@ def test_a_wrong_match_is_corrected_and_a_non_member_can_stand(called, name):
 @extended
 def test_the_call_goes_with_a_draft_that_becomes_a_secret_ballot(called, name):
     stand(called, ANN, "Long. " * 500, portrait("red"))
-    stand(called, BEN, office=1)
+    ben = stand(called, BEN, photo=portrait("blue"), office=1)
     called.edit_draft(name, {"sealed": "officer", "q0.method": "irv"})
     secret_page = called.officer.url
     assert "has no candidates yet" in called.officer.text
@@ -440,10 +440,29 @@ def test_the_call_goes_with_a_draft_that_becomes_a_secret_ballot(called, name):
     called.officer.press("Put on the ballot")
     written = read_election_file(called.folder / f"{name}.toml")
     assert [question.choices for question in written.definition.questions] == [(ANN,), (BEN,)]
-    assert len(written.attachments) == 2
+    assert len(written.attachments) == 3
     assert "Nominations are still open" in called.officer.open(secret_page)
+
+    ben.press("Withdraw my candidacy")
+    called.officer.follow("Nominations")
+    called.officer.press("Put on the ballot")
+    assert sum(bool(read_attachment(called.folder, digest)) for digest in written.attachments) == 2
+    called.officer.open(secret_page)
     called.officer.press("Discard the draft", {"sure": "yes"})
     assert called.rows() == 0
+    assert not any(read_attachment(called.folder, digest) for digest in written.attachments)
+
+
+@extended
+def test_deleting_the_call_ends_its_links_and_keeps_the_ballot(club, name):
+    club.save_draft(name, {"sealed": "officer"})
+    club.call()
+    ann = stand(club, ANN, photo=portrait("green"))
+    club.fill()
+    club.officer.press("Delete the nominations", {"sure": "yes"})
+    assert club.rows() == 0
+    assert "does not work" in ann.open(ann.url)
+    assert len(read_election_file(club.folder / f"{name}.toml").attachments) == 1
 
 
 @extended

@@ -19,7 +19,7 @@ from quorate_client.errors import local_error
 from quorate_client.files.io import read_toml
 from quorate_common.messages import message_of
 from quorate_counting.definition import Definition, DefinitionError
-from quorate_counting.questions import Question
+from quorate_counting.questions import Question, attachments_of
 from quorate_office.election_sets import election_or_set, find_whole, require_announced
 from quorate_office.election_toml import (
     ElectionFileError,
@@ -28,6 +28,7 @@ from quorate_office.election_toml import (
     question_settings,
     write_attachments,
 )
+from quorate_office.election_toml.details import delete_attachments
 from quorate_office.elections import drafting
 from quorate_office.elections.set_drafts import join_definitions
 from quorate_office.meetings.agenda import reword_vote
@@ -261,6 +262,8 @@ def _save_file(
     except ElectionFileError as error:
         raise LocalError(message_of(error)) from None
     drafting.save_sealed(directory.client, folder, changed, table, file=setup.file.name)
+    kept = attachments_of(changed.definition.questions)
+    delete_attachments(folder, set(attachments_of(old_questions)).difference(kept))
 
 
 def _drop_implied(fields: Table, settings: Table, question: Question) -> None:

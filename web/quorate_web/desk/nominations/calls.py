@@ -197,7 +197,7 @@ async def delete(ctx: DeskContext) -> Response:
     """Delete the call, and all its nominations."""
     check_confirmed(ctx)
     source = source_of(ctx)
-    await ctx.desk.run(lambda _: forget_call(ctx.desk.folder, source))
+    await ctx.desk.run(lambda _: forget_call(ctx.desk.folder, source, keeps_ballot=True))
     return back_to_list(ctx)
 
 
