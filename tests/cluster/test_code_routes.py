@@ -20,6 +20,7 @@ from quorate_office.disclosures import ANY_ELECTION, LASTING
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.electorates.announced import open_electorates
 from quorate_office.roll.electorates.secret import derive_code, require_secret
+from quorate_office.roll.electorates.sets import find_electorate
 from quorate_office.sign_in.settings import read_settings
 from quorate_web.desk.portal.app import make_site_portal
 from quorate_web.desk.request import desk_page
@@ -193,23 +194,27 @@ async def forgetful_view(ctx):
     """A route as somebody might add it later."""
 
     def read_code(client):
-        [electorate] = [
-            electorate
-            for electorate in open_electorates(client, ctx.desk.codes())
-            if electorate.name == "boat"
-        ]
+        electorate = find_electorate(client, ctx.desk.codes(), "boat")
         return electorate.letters([ctx.query("only")])[0].code
 
     return PlainTextResponse(await ctx.desk.run(read_code))
 
 
-def test_every_route_that_gives_out_a_code_records_it(tmp_path):
+@pytest.mark.parametrize(
+    "is_set", [False, pytest.param(True, marks=pytest.mark.extended)], ids=["election", "set"]
+)
+def test_every_route_that_gives_out_a_code_records_it(tmp_path, is_set):
     cluster = tmp_path / "cluster"
     folder = tmp_path / "desk"
     folder.mkdir()
     with LocalCluster(cluster, nodes=1), HostedOffice(cluster, folder) as office:
-        office.import_list("Ann,ann@club.example,members,ann", "Ben,ben@club.example,members,ben")
-        office.announce("boat", "members")
+        members = ("Ann,ann@club.example,members,ann", "Ben,ben@club.example,members,ben")
+        if is_set:
+            office.import_list(*members, "Gus,gus@club.example,guests,gus")
+            office.announce_set("boat", "members", "guests")
+        else:
+            office.import_list(*members)
+            office.announce("boat", "members")
         office.begin_meeting("agm", "members")
         office.ada.post("/settings/sign-in", data=PROVIDER).raise_for_status()
         office.app.routes.append(Route("/added-later", forgetful_view))

@@ -14,8 +14,10 @@ from quorate_office.roll import members
 from quorate_office.roll.latecomers import CURRENT_STATES
 from quorate_office.sealed import actions, key_holder
 from quorate_office.sealed.election_files import file_for
+from quorate_office.sealed.setup_folder import SetupFolder
 from support.clubs.districts import KINDS, MEMBERS, PASSPHRASE, Union, part_names
 from support.clubs.electorates import HELD, PLAIN
+from support.clubs.nominating import CHAIR, TREASURER, NominatingClub
 from support.nodes.cluster import LocalCluster, eventually
 from support.pages.scriptless_officer import officer_at_desk
 from support.sealed.on_nodes import set_peers
@@ -305,8 +307,8 @@ def test_one_district_is_annulled_and_another_has_its_runoff(union, officer, nam
 @extended
 def test_copy_has_a_district_that_was_annulled_before_its_first_ballot(union, officer, name):
     _, north, _ = union.announce(name, PLAIN)
-    manage.annul(union.client, union.folder, north, "Typo")
-    show(officer, name)
+    show(officer, north)
+    assert f"{north} Annulled" in officer.press("Annul this", {"reason": "Typo", **SURE})
     officer.follow("Make a copy")
     assert ticked_districts(officer) == [[], ["North"], ["South"]]
 
@@ -349,3 +351,42 @@ def test_latecomer_gets_all_ballots_of_their_district(union, officer, name):
     text = officer.press("Add and invite", {"display_name": "Ivy", "group": "South"})
     assert "Common questions Has not voted South Has not voted" in text
     members.remove_member(union.client, "Ivy")
+
+
+@extended
+def test_notice_for_all_ballots_is_mailed_from_the_whole_elections_page(union, officer, name):
+    _, north, south = union.announce(name)
+    show(officer, name)
+    assert "The ballot has changed" in officer.press("Show the notice", {"notice": "Ann is Anne"})
+    assert "The ballot has changed" not in show(officer, north)
+    assert "The ballot has changed" in officer.press("Show the notice", {"notice": "Ned is Ted"})
+    assert "Ted" not in show(officer, south)
+
+
+@extended
+def test_nominations_follow_a_draft_that_gains_and_loses_its_districts(tmp_path):
+    cluster = tmp_path / "cluster"
+    with LocalCluster(cluster, nodes=1), NominatingClub(cluster, tmp_path) as club:
+        officer = club.officer
+        both_groups = {"groups": ["members", "guests"]}
+        club.import_members()
+        club.save_draft("board", both_groups)
+        club.call()
+        club.phone("Ann Archer").stand(0)
+        club.phone("Ben Bold").stand(1)
+
+        text = club.edit_draft("board", both_groups | {"q1.groups": ["members"]})
+        assert "has no candidates yet" in text
+        assert "nominations are still open" in text.lower()
+        assert CHAIR in club.phone("Gus Guest").text
+        assert TREASURER not in club.phone("Gus Guest").text
+        officer.follow("Nominations")
+        officer.press("Put on the ballot")
+        written = SetupFolder(tmp_path / "board.toml").written()
+        assert written.question_groups == {"q2": ("members",)}
+        choices = [question.choices for question in written.definition.questions]
+        assert choices == [("Ann Archer",), ("Ben Bold",)]
+
+        officer.open("/sealed/edit?file=board.toml")
+        officer.press("Save and check", both_groups | {"q1.groups": []})
+        assert "Ben Bold" in officer.follow("Nominations")

@@ -30,6 +30,12 @@ def standing(parts: Sequence[Part]) -> list[Part]:
     return [part for part in parts if part.state != "ANNULLED"]
 
 
+def removed_parts(election_set: ElectionSet) -> list[str]:
+    """Return the names of the parts that were annulled and left no election behind."""
+    present = {part.name for part in election_set.parts}.union(election_set.unannounced)
+    return [part.name for part in election_set.terms.parts if part.name not in present]
+
+
 def slowest(parts: Sequence[Part]) -> Part:
     """Return the part that has most steps left. Its state is the set's."""
 

@@ -117,6 +117,13 @@ class HostedOffice(ExitStack):
         self._send(page, "/draft/announce", {"sure": "yes"})
         eventually(lambda: name in self._election_names(), "it is announced")
 
+    def announce_set(self, name, group, other_group):
+        """Announce a motion for two groups, and another for the first alone."""
+        own_motion = {"q1.text": "Paint it?", "q1.method": "motion", "q1.groups": group}
+        page = self._draft(name, [group, other_group], {"sealed": "no"} | own_motion)
+        self._send(page, "/districts/announce", {"sure": "yes"})
+        eventually(lambda: "See the ballots" in self.ada.get(f"/election?name={name}").text, "open")
+
     def announce_secret_ballot(self, name, group):
         page = self._draft(name, group, {"sealed": "officer"})
         passphrase = re.search('name="suggested" value="([^"]*)"', page.text)[1]

@@ -15,6 +15,7 @@ from urllib.parse import urlencode
 from starlette.responses import JSONResponse, Response
 
 from quorate_client import ElectionDetails, ElectionSet, GetResultsOutcome, LocalError
+from quorate_client.models import count_ballot_changes
 from quorate_client.validation import from_microseconds
 from quorate_counting.decision import runoff_candidates, runoff_question
 from quorate_counting.publishing.certificate import NamedVotes
@@ -24,7 +25,7 @@ from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.questions import Question
 from quorate_counting.result import QuorumCheck
 from quorate_office.election_sets import find_set
-from quorate_office.elections import restores
+from quorate_office.elections import restores, set_state
 from quorate_office.elections.closing import (
     closing_warnings,
     doubt_about_closing,
@@ -117,8 +118,12 @@ class ElectionPage(Page):
     code_count: CodeCountCard | None
     districts: Sequence[PartRow]
     """The parts of a set."""
+    removed_parts: Sequence[str]
+    """The names of those that were annulled before their first ballot."""
     whole_title: str
     """The title of the set that it is a part of."""
+    has_untold_change: bool
+    """Whether a withdrawal or a notice is still to be mailed."""
 
     # The form that was just sent
     done: str
@@ -239,6 +244,8 @@ async def _show(
         affected=await _affected_by_restore(ctx, status),
         code_count=None if status.parts else await _code_count(ctx, details),
         districts=part_rows(ctx, status),
+        removed_parts=set_state.removed_parts(election_set) if election_set else [],
+        has_untold_change=_has_untold_change(status, election_set),
         whole_title=election_set.terms.title if election_set else "",
         done=ctx.query("done"),
         error=None if isinstance(error, FieldError) else error,
@@ -288,6 +295,16 @@ async def _show_interrupted(
     return ctx.render_page(page, 200 if error is None else 422)
 
 
+def _has_untold_change(status: ElectionStatus, election_set: ElectionSet | None) -> bool:
+    election = status.details.election
+    if not status.is_running or not status.mail.lacks_correction(election):
+        return False
+    if election_set is None or not status.is_part:
+        return True
+    # A notice on all ballots is mailed once, from the page of the whole set.
+    return count_ballot_changes(election) > count_ballot_changes(election_set.as_election())
+
+
 async def _closing_warnings(ctx: DeskContext, status: ElectionStatus) -> list[Text]:
     election = status.details.election
     warnings: Sequence[str] = closing_warnings(election)
@@ -321,7 +338,7 @@ async def _affected_by_restore(
 ) -> restores.Affected | None:
     """Return what a restore means for the election, if it may have lost ballots."""
     election = status.details.election
-    if not election.HasField("restore") or election.meeting or status.parts:
+    if not election.HasField("restore") or election.meeting or status.is_part:
         return None
     return await ctx.desk.run(lambda client: restores.describe(client, ctx.desk.folder, election))
 

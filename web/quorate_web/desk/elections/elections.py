@@ -12,6 +12,7 @@ from quorate_client import (
     Client,
     LocalError,
 )
+from quorate_office.election_sets import find_set
 from quorate_office.elections import manage
 from quorate_office.mail import Kind, Request
 from quorate_office.mail.untold import Untold
@@ -69,6 +70,7 @@ async def annul(ctx: DeskContext) -> Response:
         manage.check_reason(reason)
         if not confirmed(ctx):
             return await ask_to_confirm(ctx)
+        election_set = await ctx.desk.run(partial(find_set, name=name))
         ended = await ctx.desk.run(
             lambda client: manage.annul(client, ctx.desk.folder, name, reason, act_id=ctx.action_id)
         )
@@ -77,6 +79,8 @@ async def annul(ctx: DeskContext) -> Response:
     if ended.act.outcome == ActionOutcome.DONE:  # an election that stays gives ANNULLED
         if untold := await untold_removal(ctx, name):
             return ctx.render_page(RemovedPage(untold=untold))
+        if election_set is not None and await ctx.client.find_set(election_set.name):
+            return redirect("/election", name=election_set.name)  # the other parts are left
         return ctx.show_message(
             lazy("%(name)s is annulled", name=name),
             lazy("Nobody had voted, so the election was deleted. You can use its name again."),

@@ -54,8 +54,17 @@ NextStep = Literal[
     "none",
 ]
 """The steps that a page can offer. `desk/status.html` has the heading and the text of each."""
-_STEPS_OF_A_PART = {"uncountable", "casting-vote", "write-ins", "runoff", "certificate", "none"}
-"""The steps that are taken for one part of a set. All others are on the whole set's page."""
+_STEPS_OF_THE_WHOLE = {
+    "resume",
+    "signatures",
+    "invite",
+    "wait",
+    "open",
+    "publish",
+    "tell",
+    "confirm",
+}
+"""The steps that are taken for all parts of a set at once."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -175,7 +184,7 @@ class ElectionStatus(AnnouncedElection):
     def offered_step(self) -> NextStep:
         """The step on its own page. A part has none while the next is for the whole set."""
         step = self.next_step
-        return "follow" if self.is_part and step not in _STEPS_OF_A_PART else step
+        return "follow" if self.is_part and step in _STEPS_OF_THE_WHOLE else step
 
     @property
     def steps(self) -> dict[NextStep, bool]:
