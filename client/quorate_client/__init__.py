@@ -29,7 +29,7 @@ from quorate_client.api.base import Listing
 from quorate_client.api.cluster import Purpose
 from quorate_client.api.roll import RollChange, RollChanged
 from quorate_client.api.voting import Ballot
-from quorate_client.election_sets import ElectionSet, MyBallots
+from quorate_client.election_sets import ElectionSet, SetBallots
 from quorate_client.errors import (
     Interrupted,
     InvalidRequest,
@@ -166,7 +166,6 @@ __all__ = [
     "MeetingTerms",
     "MeetingVote",
     "MyBallot",
-    "MyBallots",
     "MyMeeting",
     "Node",
     "NodeCondition",
@@ -198,6 +197,7 @@ __all__ = [
     "SealedElection",
     "SealedStage",
     "SealedTerms",
+    "SetBallots",
     "SetCreatorsOutcome",
     "Survey",
     "Unauthenticated",

@@ -53,13 +53,17 @@ class ElectionSet:
         """The parts that are not annulled."""
         return [part for part in self.parts if not part.annulled_because]
 
+    def read_token(self, name: str) -> bytes:
+        """Return a part's token for `reading_with`. It is empty if anybody may read that part."""
+        return self.read_tokens.get(name, b"")
+
     def as_election(self) -> Election:
         """Return the set in the form of one election, whose `part_of` equals its `name`."""
         return merge_parts(self.name, self.terms, self.parts)
 
 
 @dataclass(frozen=True, slots=True)
-class MyBallots:
+class SetBallots:
     """A member's ballots in a set, and how far they have come.
 
     Attributes:

@@ -19,7 +19,11 @@ from quorate_client import (
 from quorate_client.sync import download_record
 from quorate_counting.answers import SPOILT, Answer, pack
 from quorate_counting.formats import BallotSet, Candidate, write_abif, write_blt
-from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH, certificate
+from quorate_counting.publishing.certificate import (
+    MAX_ORGANISATION_LENGTH,
+    Certificate,
+    certificate,
+)
 from quorate_counting.publishing.code_count import NO_DESK, CodeCount, describe_code_count
 from quorate_counting.publishing.export import write_certificate_page
 from quorate_counting.publishing.publication import Publication
@@ -66,6 +70,7 @@ __all__ = [
     "find_publication",
     "read_publication",
     "with_tellers",
+    "word_certificate",
     "write_ballots",
     "write_certificate",
 ]
@@ -101,6 +106,29 @@ def write_certificate(  # noqa: PLR0913 - all but the result are optional
         roll_call: who voted how, from `named_votes.find_roll_call`.
         conventions: the organisation's.
     """
+    words = word_certificate(
+        publication,
+        organisation=organisation,
+        language=language,
+        zone=zone,
+        code_count=code_count,
+        roll_call=roll_call,
+        conventions=conventions,
+    )
+    return write_certificate_page(words, language)
+
+
+def word_certificate(  # noqa: PLR0913 - as `write_certificate`
+    publication: Publication,
+    *,
+    organisation: str,
+    language: str,
+    zone: tzinfo | None,
+    code_count: CodeCount,
+    roll_call: RollCall | None,
+    conventions: Conventions,
+) -> Certificate:
+    """Return the words of `write_certificate`. Raises ValueError."""
     if len(organisation) > MAX_ORGANISATION_LENGTH:
         raise ValueError(f"organisation: must be at most {MAX_ORGANISATION_LENGTH} characters")
 
@@ -112,7 +140,7 @@ def write_certificate(  # noqa: PLR0913 - all but the result are optional
     about_codes = describe_code_count(code_count, gettext)
     words = certificate(publication, organisation, times, gettext, about_codes)
     named_votes = describe_roll_call(roll_call, publication, gettext)
-    return write_certificate_page(replace(words, named_votes=named_votes), language)
+    return replace(words, named_votes=named_votes)
 
 
 def write_ballots(

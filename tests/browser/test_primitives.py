@@ -16,6 +16,7 @@ from support.browsers.booth import WITHOUT_CURVES, Booth
 from support.browsers.tweetnacl import needs_library
 from support.forgery import edwards
 from support.vectors import exchanges, signatures, symmetric
+from support.vectors.election_sets import VECTORS as SET_VECTORS
 
 pytestmark = pytest.mark.long
 
@@ -45,6 +46,20 @@ def each_library(booth: Booth, request: pytest.FixtureRequest) -> Iterator[None]
         booth.run(WITHOUT_CURVES)
     yield
     booth.run("delete crypto.subtle.importKey; delete crypto.subtle.generateKey;")
+
+
+def test_a_set_has_the_codes_and_the_fingerprint_of_the_vectors(booth: Booth) -> None:
+    parts = SET_VECTORS["parts"]
+    derived = booth.run(
+        """return [
+          await Promise.all(given.electorates.map((id) => t.derivePartCode(given.code, id))),
+          t.formatFingerprint(await t.setHash(given.hashes)),
+        ];""",
+        code=SET_VECTORS["code"],
+        electorates=[bytes.fromhex(part["electorate"]) for part in parts],
+        hashes=[bytes.fromhex(part["E"]) for part in parts],
+    )
+    assert derived == [[part["code"] for part in parts], SET_VECTORS["fingerprint"]]
 
 
 def test_bytes_are_written_in_one_way(booth: Booth) -> None:

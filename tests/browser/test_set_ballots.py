@@ -7,8 +7,13 @@ import pytest
 from playwright.sync_api import expect
 
 from quorate_office.elections import corrections, manage
+from quorate_office.roll.links import checking_link
+from quorate_office.sealed import key_holder
+from quorate_office.sign_in import ballots as sign_in
+from quorate_proto.signing.codes import derive_part_code
+from quorate_proto.signing.encoding import to_base64
 from quorate_record.formats.definition import format_fingerprint
-from support.clubs.districts import KINDS, Union, part_names
+from support.clubs.districts import KINDS, MEMBERS, PASSPHRASE, Union, part_names
 from support.clubs.electorates import HELD, PLAIN
 from support.pages.accessibility import barriers
 from support.pages.council import Council
@@ -48,6 +53,18 @@ class Congress:
 
     def annul(self, part):
         self.do(manage.annul, self.union.client, self.union.folder, part, "A name was missing.")
+
+    def count(self):
+        client = self.union.client
+        self.do(manage.close, client, self.name)
+        if self.kind == HELD:
+            arguments = (client, self.union.folder, self.name, PASSPHRASE)
+            self.do(key_holder.open_and_publish, *arguments, never_opened=False)
+
+    def page_link(self, path):
+        """Return the address of a page for members, with its token."""
+        token = to_base64(self.do(self.union.client.get_read_token, self.name))
+        return f"{path}?{urlencode({'name': self.name})}#t={token}"
 
     def cast_counts(self):
         election_set = self.do(self.union.client.find_set, self.name, as_officer=True)
@@ -247,3 +264,100 @@ def test_booth_shows_no_ballot_that_the_fingerprint_does_not_cover(council, unio
     page.route(f"{council.site_urls[0]}/sealed/challenge", with_other_hashes)
     page.goto(f"{council.site_urls[0]}{link}&e={other_fingerprint}")
     sees(page, "This is not the election on your letter")
+
+
+@extended
+@pytest.mark.parametrize("kind", [HELD])
+def test_result_has_all_districts_and_checks_both_votes(council, union, congress, phone):
+    site = council.site_urls[0]
+    page = phone(congress.link("Eli"))
+    vote(page, "Ben")
+    page.click("#next")
+    vote(page, "Sam")
+    sees(page, ALL_CAST)
+    congress.do(union.vote_everywhere, congress.name, [*MEMBERS["North"], *MEMBERS["South"][1:]])
+    sees(phone(congress.page_link("/result")), "This election is still open")
+    congress.count()
+
+    mailed = congress.page_link("/result")
+    for part in congress.do(union.client.find_set, congress.name).parts:
+        if part.name != congress.north:
+            part_code = derive_part_code(congress.code("Eli"), part.electorate)
+            mailed = checking_link(mailed, part_code, part.sealed)
+    counted = page.locator("#own-votes .done")
+    page.context.clear_cookies()
+    page.goto(site + mailed)
+    expect(counted).to_have_text(["Your vote is in the count"] * 2)
+    own_first = [congress.common, congress.south, congress.north]
+    expect(page.locator(".set-part > h2")).to_have_text(own_first)
+    sees(page, "Who shall be the North's delegate?", "result")
+
+    page.goto(site + congress.link("Eli"))
+    sees(page, ALL_CAST, "after the count")
+    page.get_by_role("link", name="See the result").click()
+    expect(counted).to_have_count(2)
+
+    page.goto(f"{site}/?{urlencode({'result': congress.name, 'language': 'de'})}")
+    page.fill("#code", congress.code("Eli"))
+    page.click("#entrance [type=submit]")
+    expect(counted).to_have_count(2)
+    sees(page, "Ihre Stimme", "result in German")
+    page.locator(".set-part > .hint a").nth(1).click()
+    expect(page.locator(".vote-check .done")).to_have_count(1)
+
+    def with_other_figure(route):
+        response = route.fetch(url=route.request.url.replace(DOMAIN, "127.0.0.1"))
+        route.fulfill(response=response, body=response.text().replace(">Sam<", ">Sue<"))
+
+    page.route(f"{site}/result?*", with_other_figure)
+    page.goto(f"{site}/result?{urlencode({'name': congress.name})}")
+    expect(page.locator("#own-votes .flaw")).to_have_count(1)
+    expect(counted).to_have_count(1)
+    expect(page.locator(".disproved")).to_have_count(1)
+
+    elsewhere = phone(mailed)
+    expect(elsewhere.locator("#own-votes")).to_contain_text("This browser cannot check your vote")
+
+
+@extended
+@both_kinds
+def test_small_print_and_certificate_are_those_of_the_whole(union, congress, phone, kind):
+    sees(phone(congress.page_link("/small-print")), "Several ballots", f"{label(kind)} small print")
+    congress.do(union.vote_everywhere, congress.name, MEMBERS["North"])
+    congress.annul(congress.south)
+    congress.count()
+    page = phone(congress.page_link("/result"))
+    sees(page, "A name was missing.", f"{label(kind)} result")
+    page.get_by_role("link", name="Certificate to print").click()
+    expect(page.locator(".set-part > h2")).to_have_text(part_names(congress.name))
+    expect(page.locator(".signers")).to_have_count(1)
+    sees(page, "A name was missing.", f"{label(kind)} certificate")
+
+
+@extended
+@pytest.mark.parametrize("kind", [PLAIN])
+def test_link_of_a_sign_in_opens_every_ballot_of_two_sets(council, union, congress, phone):
+    secret = Congress(council, union, HELD)
+
+    def link_for_all(client):
+        logins = []
+        for name in (secret.name, congress.name):
+            target = sign_in.read_target(client, union.codes, name)
+            letter = sign_in.read_ballots(client, union.codes, target, {"Ada"})["Ada"]
+            logins.append((target, letter))
+        _, first_letter = logins[0]
+        return sign_in.Target("").link(first_letter) + "".join(
+            target.extra_login(letter) for target, letter in logins
+        )
+
+    page = phone(council.office(link_for_all))
+    expect(page.locator(".cards h3")).to_have_count(2)
+    page.get_by_role("link", name=congress.name).click()
+    for following in (secret.name, ""):
+        vote(page, "Ann")
+        page.get_by_text("Go on to ballot 2 of 2").click()
+        vote(page, "Nia")
+        sees(page, ALL_CAST)
+        if following:
+            page.get_by_role("link", name=f"Next: {following}").click()
+    assert congress.cast_counts() == secret.cast_counts() == [1, 1, 0]

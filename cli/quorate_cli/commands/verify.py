@@ -1,9 +1,11 @@
 """`quorate verify`, `quorate complain` and `vote --check --number`: find a ballot in the record.
 
 Rule 1. No node learns which ballot is checked: the whole record is fetched and read locally.
-Rule 2. The voter's number comes from the letter, never from the ballot file.
+Rule 2. The voter's number comes from the letter, never from the ballot file. Only the letters of
+        a set of elections have none: their voter has one in each part.
 """
 
+from contextlib import suppress
 from pathlib import Path
 from typing import Annotated
 
@@ -23,7 +25,7 @@ from quorate_cli.output.outcomes import IF_NOT_YOU, Deleted, Rejected
 from quorate_cli.output.progress import download_progress
 from quorate_client import LocalError, NotFound
 from quorate_client.files.io import write_file
-from quorate_client.sealed.files import read_record, read_sealed_ballot
+from quorate_client.sealed.files import is_sealed_ballot, read_record, read_sealed_ballot
 from quorate_client.sync import download_record
 from quorate_record import evidence
 from quorate_record.audit.audit import audit
@@ -42,6 +44,7 @@ from quorate_record.voters.verify import (
 )
 from quorate_record.voters.verify import verify as verify_ballot
 
+_NEEDS_NUMBER = "give the voter number from your letter or your receipt with --number N"
 NEEDS_SAVED_RECORD = "If you have a saved copy of its record, give that to `quorate verify`"
 
 BallotArgument = Annotated[
@@ -52,9 +55,13 @@ RecordArgument = Annotated[
     file_argument("RECORD", "The record, from `quorate record fetch`. Default: download it now."),
 ]
 NumberOption = Annotated[
-    int,
+    int | None,
     typer.Option(
-        "--number", metavar="N", parser=voter_number, help="Your voter number, as on your letter."
+        "--number",
+        metavar="N",
+        parser=voter_number,
+        help="Your voter number, as on your letter. Required, unless one code opened several "
+        "ballots.",
     ),
 ]
 
@@ -65,7 +72,7 @@ def verify(
     ballot: BallotArgument,
     record: RecordArgument = None,
     *,
-    number: NumberOption,
+    number: NumberOption = None,
 ) -> None:
     """Check that your sealed ballot was counted.
 
@@ -76,9 +83,58 @@ def verify(
     Exits with 0 if nothing is missing so far, otherwise with 1. Exits with 8 if the ballots were
     deleted: you then need a saved RECORD.
 
+    If an election had several ballots for you, BALLOT can be its name. That checks each of them
+    whose file `quorate vote` has saved in this folder.
+
     Example: quorate verify board.ballot --number 958-863-224-031
     """
+    is_name = number is None and record is None and not ballot.exists()
+    if is_name and (files := _files_of_set(settings, str(ballot))):
+        with console.gathering_results() as documents:
+            outcomes = [_verify_file(settings, file, None, None) for file in files]
+        is_good = all(outcomes)
+        document = {"election": str(ballot), "ballots": documents}
+        summary = f"Ballots checked: {len(files)}. With something missing: {outcomes.count(False)}."
+        console.print_result(document, "", summary, as_json=settings.json)
+    else:
+        is_good = _verify_file(settings, ballot, record, number)
+    if not is_good:
+        raise typer.Exit(1)
+
+
+def _files_of_set(settings: Settings, name: str) -> list[Path]:
+    """Return this folder's ballot files for the set of this name, or for this part of one."""
+    files = list[Path]()
+    for file in sorted(Path().glob("*.ballot")):
+        if is_sealed_ballot(file):
+            ballot_file = read_sealed_ballot(file)
+            set_name = _set_of(settings, ballot_file)
+            if set_name and name in {set_name, ballot_file.definition.title}:
+                files.append(file)
+    return files
+
+
+def _set_of(settings: Settings, ballot_file: BallotFile) -> str:
+    """Return the name of the set that a ballot is for. It is empty if the cluster knows none."""
+    if not ballot_file.definition.codes:
+        return ""
+    settings.access.read_token = ballot_file.read_token
+    with suppress(NotFound), settings.client() as client:
+        election = client.get_election(ballot_file.definition.title)
+        if election.sealed == ballot_file.definition.e:
+            return election.part_of
+    return ""
+
+
+def _verify_file(settings: Settings, ballot: Path, record: Path | None, number: int | None) -> bool:
+    """Print the checks of one ballot, and return whether nothing is missing."""
+    if number is None and not is_sealed_ballot(ballot):
+        raise typer.BadParameter(f"{ballot} is no sealed ballot's file; {_NEEDS_NUMBER}")
     ballot_file = read_sealed_ballot(ballot)
+    if number is None:
+        if record is not None or not _set_of(settings, ballot_file):
+            raise typer.BadParameter(_NEEDS_NUMBER)
+        number = ballot_file.number
     settings.access.read_token = ballot_file.read_token
     report, audited_record = load_audited_record(settings, ballot_file.definition.e, record)
     try:
@@ -96,8 +152,7 @@ def verify(
         )
         lines += ["", "A ballot that was cast must not be missing. For the evidence:", command]
     console.print_result(verification.as_json(), *lines, as_json=settings.json)
-    if not verification.is_good:
-        raise typer.Exit(1)
+    return verification.is_good
 
 
 @with_settings

@@ -1,7 +1,7 @@
 """`quorate vote`: cast a ballot, or check whether it was counted.
 
 This module finds out who votes, in which election and how, and asks for anything missing.
-`vote_plain.py` and `vote_sealed.py` cast the ballot.
+`vote_plain.py` and `vote_sealed.py` cast the ballot, and `vote_set.py` leads through several.
 """
 
 import os
@@ -9,7 +9,7 @@ from collections.abc import Generator, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Annotated
+from typing import TYPE_CHECKING, Annotated
 
 import typer
 
@@ -31,13 +31,17 @@ from quorate_cli.options.common import (
 from quorate_cli.options.failover import showing_failover
 from quorate_cli.options.prompts import CodeFromOption, CodeOption, load_voter
 from quorate_cli.output.ballots import FollowUpCommands
-from quorate_cli.output.outcomes import CommandInterrupted
-from quorate_client import NotFound, VoterKey, new_request_id
+from quorate_cli.output.outcomes import CommandInterrupted, Rejected
+from quorate_client import NotFound, Untrusted, VoterKey, new_request_id
 from quorate_client.files.ballot_file import SavedBallot, read_ballot
 from quorate_client.sealed.files import is_sealed_ballot
 from quorate_common.sample_members import is_practice
 from quorate_counting.written_names import tidy_name
 
+if TYPE_CHECKING:
+    from quorate_cli.commands.vote_set import SetVoter
+
+_HOW_TO_CHECK = "to check: --ballot FILE, or ELECTION --as VOTER --request-id HEX (see the receipt)"
 _CODES_FILE = "letters.csv"  # the office's constant is slow to import
 
 
@@ -48,7 +52,9 @@ def vote(  # noqa: PLR0913 - one argument per option
     election: Annotated[
         str | None,
         name_argument(
-            "ELECTION", "The election's name. Not needed if you continue with a --ballot file."
+            "ELECTION",
+            "The election's name. Not needed if you continue with a --ballot file, "
+            "or if your code opens several ballots.",
         ),
     ] = None,
     choice: Annotated[
@@ -141,6 +147,10 @@ def vote(  # noqa: PLR0913 - one argument per option
     `quorate vote lunch --check --as alice --request-id HEX`. In a sealed election, your ballot is
     encrypted; check it with `quorate verify`.
 
+    If an election has several ballots for you, they follow one another, and those that are cast
+    are passed over. --answers then has the answers to all, and --ballot FILE names numbered files.
+    `quorate vote ELECTION --check --code` says which are cast.
+
     Example: quorate vote lunch --as alice --key alice.pem --ballot lunch.ballot
     """
     if ballot is not None and request_id_hex is not None:
@@ -177,12 +187,31 @@ def vote(  # noqa: PLR0913 - one argument per option
             if check:
                 raise typer.BadParameter(f"{ballot} is sealed; see `quorate verify`")
             vote_sealed.cast(settings, ballot, repeated=True)
+        elif check and (code or code_from) and ballot is None and ballot_id is None:
+            _check_with_code(settings, election, voter, follow_up)
         elif check:
             saved = _identify_ballot(ballot, election, voter, ballot_id)
             vote_plain.check_ballot(settings, saved, follow_up)
         else:
             arguments = _VoteArguments(election, voter, fingerprint, ballot_id, sample)
             _vote(settings, arguments, source, follow_up)
+
+
+def _check_with_code(
+    settings: Settings, election: str | None, voter: str | None, follow_up: FollowUpCommands
+) -> None:
+    """Say which ballots of a set are cast. Any other election needs a receipt."""
+    by, _ = load_voter(settings, voter, None, follow_up.code_from, use_code=True)
+    set_voter = _find_set_voter(settings, by, election) if by.election_set else None
+    if set_voter is None:
+        raise typer.BadParameter(_HOW_TO_CHECK)
+    set_voter.show_ballots()
+
+
+def _find_set_voter(settings: Settings, by: VoterKey, election: str | None) -> "SetVoter | None":
+    from quorate_cli.commands.vote_set import SetVoter  # noqa: PLC0415 - few elections need it
+
+    return SetVoter.find(settings, by, election)
 
 
 def _check_write_ins(names: Sequence[str], file: Path | None) -> Sequence[str]:
@@ -213,7 +242,6 @@ def _vote(
 
     `follow_up` also has the options for the ballot file and the voter's key or code.
     """
-    repeated = arguments.ballot_id is not None
     with _before_sending():
         # Without answers in the arguments, this may continue the ballot of an earlier command.
         pending = None if source.is_given else _pending_ballot(follow_up.file, arguments)
@@ -222,32 +250,100 @@ def _vote(
                 vote_plain.check_ballot(settings, pending, follow_up)
                 return
             arguments = _completed_from(pending, settings, arguments, follow_up)
-        saved = pending if pending is not None and pending.filled else None
 
-        _require_arguments(arguments, follow_up, has_answers=source.is_given or saved is not None)
-        election = arguments.election or check_name(prompts.ask("election: "))
+        has_answers = source.is_given or (pending is not None and pending.filled)
+        _require_arguments(arguments, follow_up, has_answers=has_answers)
+        election = arguments.election
+        if not _uses_code(follow_up):  # a code may name its election
+            election = election or _ask_election()
         by, key_file = _identify_voter(settings, arguments, follow_up)
+        if by.election_set is None:
+            election = election or _ask_election()
         settings.profile()  # an error in the settings must come before a ballot file is made
-
-        if pending is None and not repeated:  # rule 1 of vote_sealed
-            sealed = vote_sealed.find_election(settings, election, arguments.fingerprint)
-            if sealed is not None:
-                vote_sealed.Booth(settings, sealed, follow_up.file).vote(by, source)
-                return
-
-        if saved is None:
-            file = follow_up.file
-            was_saved = source.is_given and file is not None and file.exists()
-            choice, vote = source.fill_in(settings, election, by, repeated=repeated or was_saved)
-            token = None if file is None else vote_plain.fetch_read_token(settings, election, by)
-            ballot_id = arguments.ballot_id or new_request_id()
-            saved = SavedBallot(
-                election, by.name, ballot_id, choice=choice, vote=vote, read_token=token
-            )
 
     has_used_code = key_file is None and arguments.sample is None
     follow_up = replace(follow_up, key=key_file, code=has_used_code)
-    vote_plain.Caster(settings, by, follow_up).cast(saved, repeated=repeated)
+    caster = _Caster(settings, by, follow_up, arguments)
+    is_new = pending is None and arguments.ballot_id is None
+    if is_new and by.election_set and caster.cast_in_set(election, source):
+        return
+    try:
+        caster.cast(election or _ask_election(), source, pending)
+    except (NotFound, Rejected, Untrusted) as error:
+        # A key file does not tell of a set. Its name is no election's, nor is its fingerprint.
+        is_unknown = not isinstance(error, Rejected) or error.outcome == "ELECTION_NOT_FOUND"
+        may_be_set = is_new and is_unknown and not by.electorate
+        if not (may_be_set and caster.cast_in_set(election, source)):
+            raise
+
+
+@dataclass(frozen=True, slots=True)
+class _Caster:
+    """Fills in and casts the ballots of a voter who is identified."""
+
+    settings: Settings
+    by: VoterKey
+    follow_up: FollowUpCommands
+    arguments: _VoteArguments
+
+    def cast(self, election: str, source: BallotSource, pending: SavedBallot | None) -> None:
+        """Cast one ballot. `pending` is that of an earlier command."""
+        settings = self.settings
+        by = self.by
+        file = self.follow_up.file
+        ballot_id = self.arguments.ballot_id
+        repeated = ballot_id is not None
+        saved = pending if pending is not None and pending.filled else None
+        with _before_sending():
+            if pending is None and not repeated:  # rule 1 of vote_sealed
+                sealed = vote_sealed.find_election(settings, election, self.arguments.fingerprint)
+                if sealed is not None:
+                    vote_sealed.Booth(settings, sealed, file).vote(by, source)
+                    return
+
+            if saved is None:
+                was_saved = source.is_given and file is not None and file.exists()
+                choice, vote = source.fill_in(
+                    settings, election, by, repeated=repeated or was_saved
+                )
+                token = (
+                    None if file is None else vote_plain.fetch_read_token(settings, election, by)
+                )
+                ballot_id = ballot_id or new_request_id()
+                saved = SavedBallot(
+                    election, by.name, ballot_id, choice=choice, vote=vote, read_token=token
+                )
+        vote_plain.Caster(settings, by, self.follow_up).cast(saved, repeated=repeated)
+
+    def cast_in_set(self, name: str | None, source: BallotSource) -> bool:
+        """Cast the ballots of a set, or one of them. Returns False if `name` means neither."""
+        with _before_sending():
+            set_voter = _find_set_voter(self.settings, self.by, name)
+            if set_voter is None:
+                return False
+            file = self.follow_up.file
+            set_voter.vote(name, source, file, self.arguments.fingerprint, self._cast_plain_part)
+        return True
+
+    def _cast_plain_part(self, name: str, source: BallotSource, file: Path | None) -> None:
+        follow_up = replace(self.follow_up, file=file)
+        if source.answers is not None:  # a retry of this ballot alone could not read that file
+            follow_up = replace(follow_up, answers_from=None)
+        arguments = replace(self.arguments, election=name)
+        pending = None if source.is_given else _pending_ballot(file, arguments)
+        _Caster(self.settings, self.by.for_election(name), follow_up, arguments).cast(
+            name, source, pending
+        )
+
+
+def _ask_election() -> str:
+    if not prompts.in_terminal():
+        raise typer.BadParameter("to vote, you must also give ELECTION")
+    return check_name(prompts.ask("election: "))
+
+
+def _uses_code(follow_up: FollowUpCommands) -> bool:
+    return follow_up.code or follow_up.code_from is not None
 
 
 def _completed_from(
@@ -268,9 +364,9 @@ def _require_arguments(
     arguments: _VoteArguments, follow_up: FollowUpCommands, *, has_answers: bool
 ) -> None:
     """Without a terminal to ask on, raise a usage error that lists every missing argument."""
-    uses_code = follow_up.code or follow_up.code_from is not None
+    uses_code = _uses_code(follow_up)
     missing = []
-    if arguments.election is None:
+    if arguments.election is None and not uses_code:
         missing.append("ELECTION")
     if not has_answers:
         missing.append("CHOICE (or --answers FILE)")
@@ -355,9 +451,7 @@ def _identify_ballot(
     if file is not None:
         return _read_ballot_of(file, election, voter)
     if election is None or voter is None or ballot_id is None:
-        raise typer.BadParameter(
-            "to check: --ballot FILE, or ELECTION --as VOTER --request-id HEX (see the receipt)"
-        )
+        raise typer.BadParameter(_HOW_TO_CHECK)
     return SavedBallot(election, voter, ballot_id)
 
 

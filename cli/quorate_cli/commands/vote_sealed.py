@@ -114,11 +114,15 @@ def refuse_outsider(settings: Settings, name: str, by: VoterKey, outcome: str) -
 
 @dataclass(frozen=True, slots=True)
 class Booth:
-    """Fills in and casts a sealed ballot. `file` defaults to one named after the election."""
+    """Fills in and casts a sealed ballot. `file` defaults to one named after the election.
+
+    For a part of a set, the voter compares the `set_fingerprint`.
+    """
 
     settings: Settings
     election: SealedElection
     file: Path | None
+    set_fingerprint: str = ""
 
     @property
     def path(self) -> Path:
@@ -132,21 +136,21 @@ class Booth:
         path = self.path
         if is_sealed_ballot(path):
             self._check_pending(path, by, source)
-            cast(self.settings, path, repeated=True)
+            cast(self.settings, path, repeated=True, is_part=bool(self.set_fingerprint))
             return
         self._require_open()
         self.election.check()
         definition = self.election.definition
         with self.settings.query_client() as client:
             weight = self._weight_of(client, by)
-            console.print_note(*heading(self.election))
+            console.print_note(*heading(self.election, self.set_fingerprint))
             if not self.election.is_identified:
                 _confirm_fingerprint()
             console.print_note(*introduction(definition, weight, path))
             paper = self._prepare_paper(client, by)
             vote = source.vote(definition.questions, title=definition.title, paper=paper)
             client.seal_vote(self.election, vote, path, by=by)
-        cast(self.settings, path, repeated=False)
+        cast(self.settings, path, repeated=False, is_part=bool(self.set_fingerprint))
 
     def _require_open(self) -> None:
         outcome = _REJECTION_BY_STAGE.get(self.election.stage)
@@ -251,8 +255,8 @@ def _refuse_deleted(settings: Settings, ballot: BallotFile) -> None:
         raise Deleted
 
 
-def cast(settings: Settings, file: Path, *, repeated: bool) -> None:
-    """Send the ballot in a file, and print the outcome."""
+def cast(settings: Settings, file: Path, *, repeated: bool, is_part: bool = False) -> None:
+    """Send the ballot in a file, and print the outcome. `is_part`: it is one of a set."""
     ballot = read_sealed_ballot(file)
     settings.access.read_token = ballot.read_token
     _refuse_deleted(settings, ballot)
@@ -295,13 +299,15 @@ def cast(settings: Settings, file: Path, *, repeated: bool) -> None:
     if not result.is_cast:
         message = f"{signature_status(result)}; to get the others"
         raise RetryableError(message, ballot_id, retry_command)
+    number = str(ballot.number) if is_part else "N"  # a set's letters have no number
+    about_number = "" if is_part else "; N is the number on your letter"
     verify_command = command_line(
-        "quorate", "verify", *settings.flags(), str(file), "--number", "N"
+        "quorate", "verify", *settings.flags(), str(file), "--number", number
     )
     console.print_result(
         sealed_ballot_json(ballot.definition, result, file),
         signature_status(result),
-        "Keep the file. After the end, check your ballot; N is the number on your letter:",
+        f"Keep the file. After the end, check your ballot{about_number}:",
         verify_command,
         as_json=settings.json,
     )

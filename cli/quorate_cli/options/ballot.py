@@ -5,7 +5,7 @@
 
 import json
 from collections import Counter
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC
 from functools import partial
@@ -37,6 +37,7 @@ from quorate_counting.naming import contains_digits, find_choice, read_vote
 from quorate_counting.paper import offered
 from quorate_counting.registry import PLURALITY
 from quorate_counting.written_names import split_answer
+from quorate_proto.v1.election_pb2 import Election
 
 MAX_LISTED_ELECTIONS = 1000
 """The page size with which a voter's own elections are listed."""
@@ -83,6 +84,8 @@ class BallotSource:
     review: bool = True
     """Whether answers from the terminal are shown and confirmed before they are cast."""
     write_ins: Sequence[str] = ()
+    answers: Mapping[str, object] | None = None
+    """This ballot's share of `answers_from`, if that file is read already and has several."""
 
     @property
     def is_given(self) -> bool:
@@ -136,7 +139,11 @@ class BallotSource:
         if choice is not None:
             return _parse_single_choice(questions, choice, paper)
         if self.answers_from is not None:
-            return _read_answers_file(questions, self.answers_from, paper)
+            answers = read_answers(self.answers_from) if self.answers is None else self.answers
+            try:
+                return _parse_answers(questions, answers, paper)
+            except ValueError as error:
+                raise LocalError(f"{self.answers_from}: {error}") from error
         from quorate_cli.options.ballot_prompts import fill_in  # noqa: PLC0415 - slow to load
 
         return fill_in(questions, title=title, paper=paper, review=self.review)
@@ -203,16 +210,16 @@ def _parse_write_ins(
         raise LocalError(f"{error}; nothing was sent") from None
 
 
-def _read_answers_file(questions: Sequence[Question], file: Path, paper: Paper) -> Answers:
+def read_answers(file: Path) -> object:
+    """Return the JSON in the file of --answers. Raises LocalError."""
     try:
-        answers = parse_json(prompts.read_text(file), object_pairs_hook=_reject_duplicates)
-        return _parse_answers(questions, answers, paper)
+        return parse_json(prompts.read_text(file), object_pairs_hook=_reject_duplicates)
     except ValueError as error:
         problem = "not JSON" if isinstance(error, json.JSONDecodeError) else error
         raise LocalError(f"{file}: {problem}") from error
 
 
-def _parse_answers(questions: Sequence[Question], answers: object, paper: Paper) -> Answers:
+def read_prepared_vote(questions: Sequence[Question], answers: object, paper: Paper) -> Answers:
     """Parse a prepared vote, which may be older or newer than a withdrawal. Raises ValueError."""
     # A withdrawal can lower a question's minimum, maximum and votes. Accept the widest range.
     relaxed_questions = []
@@ -220,7 +227,12 @@ def _parse_answers(questions: Sequence[Question], answers: object, paper: Paper)
         after_withdrawals = offered(question, paper.withdrawn_from(question))
         relaxed = replace(question, min=after_withdrawals.min, blank=after_withdrawals.blank)
         relaxed_questions.append(relaxed)
-    vote = read_vote(relaxed_questions, answers)
+    return read_vote(relaxed_questions, answers)
+
+
+def _parse_answers(questions: Sequence[Question], answers: object, paper: Paper) -> Answers:
+    """Return a prepared vote as it is cast, and print any warnings. Raises ValueError."""
+    vote = read_prepared_vote(questions, answers, paper)
     if paper.names_withdrawn(questions, vote):
         console.warn("the ballot names a candidate who has withdrawn; it is counted without them")
     if any(split_answer(answer)[1] for answer in vote):
@@ -274,15 +286,21 @@ def _shortest_form(definition: Definition, vote: Answers) -> tuple[str | None, A
     return question.choices[choice], None
 
 
+def require_open(election: Election) -> None:
+    """Raise Rejected unless an election takes ballots now."""
+    outcome = _REJECTION_BY_STATE.get(ElectionState(election.state))
+    if outcome is not None:
+        opens = election.open_time.ToDatetime(UTC)
+        reason = f"it opens at {format_time(opens)}" if outcome == "ELECTION_NOT_OPEN" else ""
+        raise rejected(outcome, reason or election.annulled_because)
+
+
 def _introduce(details: ElectionDetails, *, repeated: bool) -> None:
     """Print the election's title and end. Raises Rejected if it is not open."""
     election = details.election
     definition = details.definition
-    outcome = _REJECTION_BY_STATE.get(ElectionState(election.state))
-    if outcome is not None and not repeated:
-        opens = election.open_time.ToDatetime(UTC)
-        reason = f"it opens at {format_time(opens)}" if outcome == "ELECTION_NOT_OPEN" else ""
-        raise rejected(outcome, reason or election.annulled_because)
+    if not repeated:
+        require_open(election)
     console.print_note(
         f"{definition.title}, open until {format_time(election.end_time.ToDatetime(UTC))}"
     )

@@ -17,6 +17,7 @@ from quorate_client import ElectionDetails, SealedCast, SealedElection
 from quorate_client.files.ballot_file import SavedBallot
 from quorate_counting.shares import WeightUnit
 from quorate_proto.v1.ballot_pb2 import Receipt
+from quorate_record.election_sets import Part
 from quorate_record.formats.definition import Definition, format_fingerprint, is_weighted
 
 _MAX_STEM_LENGTH = 60  # characters of a title that go into a file's name
@@ -95,10 +96,10 @@ def show_receipt(
     console.print_result(document, id_line, time_line, *more, as_json=as_json)
 
 
-def heading(election: SealedElection) -> Iterator[str]:
-    """Yield the election's title, end and fingerprint."""
+def heading(election: SealedElection, set_fingerprint: str = "") -> Iterator[str]:
+    """Yield the election's title, end and fingerprint. A part's letters have that of its set."""
     yield f"{election.definition.title}: sealed ballots, open until {format_time(election.ends)}"
-    yield f"  fingerprint  {election.fingerprint}"
+    yield f"  fingerprint  {set_fingerprint or election.fingerprint}"
     yield "     Compare it with your letter, from the first to the last character."
 
 
@@ -143,9 +144,20 @@ def signature_status(cast: SealedCast) -> str:
 
 def file_named_after(definition: Definition, suffix: str) -> Path:
     """Return a path in the current folder, made from the safe characters of an election's title."""
-    title = re.sub(r"[^\w.-]+", "-", definition.title).strip("-.")
-    stem = title[:_MAX_STEM_LENGTH] or "sealed"
+    stem = _safe_stem(definition.title)[:_MAX_STEM_LENGTH] or "sealed"
     return Path(f"{stem}{suffix}")
+
+
+def ballot_file_of(part: Part) -> Path:
+    """Return the default file of a set's ballot. Parts' names differ only at their ends."""
+    stem = _safe_stem(part.name)
+    if len(stem) > _MAX_STEM_LENGTH:
+        stem = f"{stem[:_MAX_STEM_LENGTH]}-{part.electorate_id[:4].hex()}"
+    return Path(f"{stem}.ballot")
+
+
+def _safe_stem(title: str) -> str:
+    return re.sub(r"[^\w.-]+", "-", title).strip("-.")
 
 
 def sealed_ballot_json(definition: Definition, cast: SealedCast, file: Path) -> dict[str, object]:

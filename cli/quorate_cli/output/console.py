@@ -19,7 +19,9 @@ is written byte by byte as $'...', which bash, zsh, ksh and busybox read.
 import json
 import os
 import sys
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Generator, Iterable, Mapping, Sequence
+from contextlib import contextmanager
+from contextvars import ContextVar
 
 from rich.cells import cell_len
 
@@ -30,6 +32,7 @@ from quorate_counting.display import visible
 
 MAX_PADDING = 24  # a cell that is wider than this does not widen its column
 _GAP = "  "
+_GATHERED = ContextVar[list[Mapping[str, object]] | None]("gathered", default=None)
 
 
 def format_table(
@@ -66,11 +69,26 @@ def _pad(cell: str, width: int, *, align_right: bool) -> str:
 
 def print_result(document: Mapping[str, object], *lines: str, as_json: bool) -> None:
     """Report a completed change: `document` as JSON, or `lines` as text."""
+    if as_json and (gathered := _GATHERED.get()) is not None:
+        gathered.append(document)
+        print_note(*lines)  # rule 3 holds even if a later step fails
+        return
     text = _as_text(lines)
     was_discarded = streams.is_discarded(sys.stdout)
     error = _write_output(_as_json(document) if as_json else text)
     if error is not None or was_discarded:  # rule 3
         _write_error(text)
+
+
+@contextmanager
+def gathering_results() -> Generator[list[Mapping[str, object]]]:
+    """Collect the JSON of the block's results, for a command whose one document has them all."""
+    documents = list[Mapping[str, object]]()
+    before = _GATHERED.set(documents)
+    try:
+        yield documents
+    finally:
+        _GATHERED.reset(before)
 
 
 def print_preview(*lines: str, as_json: bool) -> None:

@@ -1,7 +1,7 @@
 """The certificate of a result: one printable document for the minutes, with lines to sign."""
 
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import NamedTuple
 
 from quorate_counting.display import isolated
@@ -41,6 +41,7 @@ class Certificate:
         about_sealed: see `Publication`. Its first two sentences are small print too.
         signers: the roles of those who sign.
         blanks: the labels of the lines that each signer fills in.
+        parts: those of a set of elections, which has no `sections` of its own. It is signed once.
     """
 
     heading: str
@@ -56,6 +57,21 @@ class Certificate:
     declaration: str
     signers: Sequence[str]
     blanks: Sequence[str]
+    parts: Sequence["Certificate"] = ()
+
+
+class AnnulledPart(NamedTuple):
+    """A part of a set that has no result. `reason` is the officer's, if it is still known."""
+
+    title: str
+    reason: str
+
+    def describe(self, gettext: Translate) -> str:
+        """Return what stands in the place of its result."""
+        if not self.reason:
+            return gettext("Annulled.")
+        reason = gettext("An election officer gave this reason: %(reason)s")
+        return f"{gettext('Annulled.')} {reason % {'reason': isolated(self.reason)}}"
 
 
 def certificate(
@@ -93,6 +109,52 @@ def certificate(
         declaration=gettext("We certify that this is the result of the vote."),
         signers=(gettext("Election officer"), gettext("Chair or witness")),
         blanks=(gettext("Name"), gettext("Place and date"), gettext("Signature")),
+    )
+
+
+def set_certificate(
+    name: str,
+    title: str,
+    fingerprint: str,
+    parts: Sequence[Certificate | AnnulledPart],
+    gettext: Translate = untranslated,
+) -> Certificate:
+    """Return one certificate for a set of elections. At least one of its `parts` has a result.
+
+    A fact that is the same in all parts stands once, at the top. `fingerprint` is empty unless
+    they are sealed.
+    """
+    counted = [part for part in parts if isinstance(part, Certificate)]
+    own_labels = {gettext("Entitled to vote"), gettext("Turnout")}  # these are equal only by chance
+    common = [
+        (label, value)
+        for label, value in counted[0].facts
+        if label not in own_labels and all((label, value) in part.facts for part in counted)
+    ]
+
+    empty = replace(
+        counted[0],
+        facts=(),
+        sections=(),
+        named_votes=(),
+        corrections=(),
+        remarks=(),
+        hashes=(),
+        about_sealed=(),
+    )
+
+    def shortened(part: Certificate | AnnulledPart) -> Certificate:
+        if isinstance(part, AnnulledPart):
+            return replace(empty, title=part.title, remarks=[part.describe(gettext)])
+        return replace(part, facts=[fact for fact in part.facts if fact not in common])
+
+    return replace(
+        empty,
+        title=title,
+        facts=common,
+        hashes=[(gettext("Election name"), isolated(name))],
+        about_sealed=[gettext("Secret ballot {}").format(fingerprint)] if fingerprint else [],
+        parts=[shortened(part) for part in parts],
     )
 
 

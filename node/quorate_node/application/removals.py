@@ -2,6 +2,7 @@
 
 from typing import NamedTuple
 
+from quorate_node.application.election_sets import find_set
 from quorate_node.auth.audience import Reader
 from quorate_node.auth.tokens import Bearer
 from quorate_replication import Elections
@@ -27,6 +28,8 @@ def find_removal(state: Elections, name: str, inquirer: Inquirer) -> Removal | N
         return None
     if may_read(removal, inquirer.reader) or _was_on_list(removal, inquirer):
         return removal
+    if removal.part_of and find_set(state, removal.part_of, inquirer.reader) is not None:
+        return removal  # the set's result says why this part has none
     return removal if _is_member(state, removal, inquirer) else None
 
 

@@ -96,6 +96,7 @@ class LetterElection:
             longer change.
         roll_call: it is an election in which each name stands beside its vote.
         election_set: the set that it is, or is a part of. `sealed` is then that of one part.
+        sealed_parts: the definitions of a sealed set's parts. Set only for the small print.
     """
 
     name: str
@@ -121,6 +122,7 @@ class LetterElection:
     has_ended: bool = False
     roll_call: bool = False
     election_set: ElectionSet | None = field(default=None, compare=False)
+    sealed_parts: tuple[Definition, ...] = ()
 
     @classmethod
     def of_meeting(cls, name: str, terms: MeetingTerms) -> "LetterElection":

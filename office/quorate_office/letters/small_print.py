@@ -5,7 +5,7 @@ election; the personal facts that it refers to are on the invitation.
 """
 
 import shlex
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from markupsafe import Markup
@@ -34,6 +34,8 @@ def small_print(wording: Wording, ballot: LetterElection | None) -> Iterator[Par
         if ballot.meeting is not None:
             yield from _meeting_paragraphs(wording, ballot.meeting)
             return
+        if ballot.election_set is not None:
+            yield Paragraph(wording("ballots.title"), wording("ballots.text"))
         yield from _election_paragraphs(wording, ballot)
     without_page = wording(
         "typed.text",
@@ -76,7 +78,7 @@ def _access_paragraphs(wording: Wording, ballot: LetterElection) -> Iterator[Par
 def _election_paragraphs(wording: Wording, ballot: LetterElection) -> Iterator[Paragraph]:
     if ballot.sealed is not None:
         yield Paragraph(wording("page.title"), wording("page.sealed"))
-        yield from _sealed_paragraphs(wording, ballot.sealed)
+        yield from _sealed_paragraphs(wording, ballot.sealed, ballot.sealed_parts)
         return
     yield Paragraph(wording("page.title"), wording("page.plain"))
     if ballot.roll_call:
@@ -113,7 +115,9 @@ def _vote_command(ballot: LetterElection | None) -> list[str]:
     return ["quorate", "vote", ballot.name, *options]
 
 
-def _sealed_paragraphs(wording: Wording, definition: Definition) -> Iterator[Paragraph]:
+def _sealed_paragraphs(
+    wording: Wording, definition: Definition, parts: Sequence[Definition]
+) -> Iterator[Paragraph]:
     names = [trustee.name for trustee in definition.trustees]
     if definition.key_holder:
         who_opens = wording("trustees.officer")
@@ -125,11 +129,19 @@ def _sealed_paragraphs(wording: Wording, definition: Definition) -> Iterator[Par
     yield Paragraph(wording("trustees.title"), who_opens)
     if definition.close_by_hand:
         yield Paragraph(wording("early.title"), wording("early.text"))
-    yield Paragraph(
-        wording("look.title"), Markup(" ").join(_verification_notes(wording, definition))
-    )
-    if any(weight_class.weight != 1 for weight_class in definition.classes):
-        yield Paragraph(wording("weight.title"), _weight_text(wording, definition))
+    # A set's letters have no number, so its voters get the command with theirs by their code.
+    options = ["--code"] if parts else ["--number", "N"]
+    command = _command("quorate", "vote", "NAME", "--check", *options)
+    notes = [*_verification_notes(wording, definition), wording("look.absent", command=command)]
+    yield Paragraph(wording("look.title"), Markup(" ").join(notes))
+    for part in parts or [definition]:
+        if any(weight_class.weight != 1 for weight_class in part.classes):
+            text = _weight_text(wording, part)
+            if parts:
+                text = Markup("<bdi>{}</bdi>{} {}").format(
+                    visible(part.title), wording("colon"), text
+                )
+            yield Paragraph(wording("weight.title"), text)
     if definition.min_cast > 1:
         text = wording(f"small.{definition.small}", least=definition.min_cast)
         yield Paragraph(wording("small.title"), text)
@@ -151,8 +163,6 @@ def _verification_notes(wording: Wording, definition: Definition) -> Iterator[Ma
         yield wording("look.last", wait=wording.format_duration(definition.wait_last_s))
     elif has_several_trustees:
         yield wording("look.no_last")
-    command = _command("quorate", "vote", "NAME", "--check", "--number", "N")
-    yield wording("look.absent", command=command)
 
 
 def _weight_text(wording: Wording, definition: Definition) -> Markup:

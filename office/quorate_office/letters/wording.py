@@ -394,6 +394,11 @@ TEXTS: Mapping[str, str] = {
         "is known."
     ),
     "look.absent": "If you do not vote, check that nobody voted for you: {command}",
+    "ballots.title": "Several ballots.",
+    "ballots.text": (
+        "Some questions are only for some groups, so you may get several ballots. Each is counted "
+        "and published by itself. The fewer vote on a ballot, the more its result reveals."
+    ),
     "weight.title": "Your weight.",
     "weight.same": "Your ballot counts {times}, as do those of all {holders} voters.",
     "weight.classes": (

@@ -13,16 +13,19 @@ from urllib.parse import quote
 
 from quorate_client import Client, ElectionState, LocalError, NotFound
 from quorate_counting.definition import ELECTION_CODES
+from quorate_office.election_sets import is_part
 from quorate_office.letters.mailing import LetterElection, election_or_meeting
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.cards import unended_meetings
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.electorates.announced import Electorate
+from quorate_office.roll.electorates.sets import SetElectorate, find_electorate
 from quorate_office.roll.electorates.upkeep import replace_misdirected
 from quorate_office.roll.links import meeting_link, personal_link
 from quorate_office.roll.roll_copy import CodeState, code_state
 from quorate_proto.signing.electorate import OWN_KEYS
 from quorate_proto.signing.encoding import to_base64
+from quorate_record.formats.definition import format_fingerprint
 
 ALONE = "&alone=1"
 """Ends the fragment. Without it, a web server of version 0.4 keeps the browser's other logins."""
@@ -81,7 +84,7 @@ class Target(NamedTuple):
         """Return the part of a link's fragment from which sign_in.js reads one more login."""
         scope = to_base64(self.electorate.id) if self.electorate and not self.is_lasting else ""
         fingerprint = self.fingerprint.replace("-", "")
-        login = ".".join((letter.code, scope, str(letter.number), fingerprint, self.name))
+        login = ".".join((letter.code, scope, str(letter.number or ""), fingerprint, self.name))
         return f"&also={quote(login, safe='')}"
 
 
@@ -93,20 +96,24 @@ def current_names(client: Client) -> list[str]:
         end_s = election.end_time.seconds
         if not election.meeting and end_s > now - RECENT_S:
             rank = _STATE_RANKS.get(ElectionState(election.state), _ENDED_RANK)
-            ranked.append((rank, abs(end_s - now), election.name))
+            ranked.append((rank, abs(end_s - now), election.part_of or election.name))
     meetings = [meeting.name for meeting in unended_meetings(client)]
-    return meetings + [name for _rank, _distance_s, name in sorted(ranked)]
+    return meetings + list(dict.fromkeys(name for _rank, _distance_s, name in sorted(ranked)))
 
 
 def read_target(client: Client, codes: CodeList, name: str) -> Target:
-    """Read an election or a meeting from the cluster. Raises NotFound."""
+    """Read an election or a meeting, or the set that a part belongs to. Raises NotFound."""
     election = election_or_meeting(client, name)
+    if is_part(election):
+        election = election_or_meeting(client, election.part_of)
     folder = codes.path.parent
     name = election.meeting or election.name
     is_deleted = election.HasField("delete_time")
     fingerprint = ""
     if election.meeting:
         fingerprint = LetterElection.of_meeting(name, client.get_meeting(name).terms).e
+    elif election.sealed and election.part_of and not is_deleted:
+        fingerprint = format_fingerprint(election.sealed)  # the booth checks each part against it
     elif election.sealed and not is_deleted:
         sealed = client.get_sealed_election(name)
         sealed.check()
@@ -115,7 +122,7 @@ def read_target(client: Client, codes: CodeList, name: str) -> Target:
         name=name,
         site=Organisation.load(folder).with_hosted_site(folder).site,
         groups=tuple(election.groups),
-        electorate=Electorate.of(client, codes, name),
+        electorate=find_electorate(client, codes, name),
         fingerprint=fingerprint,
         is_meeting=bool(election.meeting),
         has_paper=election.HasField("paper") and not election.meeting,
@@ -155,11 +162,13 @@ def _ballots_in_electorate(
             if electorate.sync().added:
                 letters = electorate.letters(logins)
 
-    on_paper = _numbers_on_paper(client, target.name, letters) if target.has_paper else ()
+    on_paper = _logins_on_paper(electorate, letters) if target.has_paper else ()
     ballots: dict[str, Ballot] = {}
     for letter in letters:
-        if letter.number in on_paper:
+        if letter.name in on_paper:
             ballots[letter.name] = NoLink.ON_PAPER
+        elif letter.code and isinstance(electorate, SetElectorate):
+            ballots[letter.name] = letter._replace(number=0)  # each part has another
         elif letter.code:
             ballots[letter.name] = letter
         else:
@@ -168,11 +177,21 @@ def _ballots_in_electorate(
     return ballots
 
 
-def _numbers_on_paper(client: Client, election: str, letters: list[Letter]) -> set[int]:
+def _logins_on_paper(electorate: Electorate, letters: list[Letter]) -> set[str]:
+    """Return those of these members who have no ballot but on paper."""
+    logins = {letter.name for letter in letters}
+    online = set[str]()
+    for part in electorate.parts:
+        own = part.letters(logins) if isinstance(electorate, SetElectorate) else letters
+        marked = _numbers_on_paper(part.client, part.name, [letter.number for letter in own])
+        online |= {letter.name for letter in own if letter.number not in marked}
+    return logins - online
+
+
+def _numbers_on_paper(client: Client, election: str, numbers: list[int]) -> set[int]:
     """Return numbers that are marked for paper, among them all those of these entries."""
-    if len(letters) > _MAX_SINGLE_QUERIES:
+    if len(numbers) > _MAX_SINGLE_QUERIES:
         return {mark.number for mark in client.list_paper_marks(election)}
-    numbers = [letter.number for letter in letters]
     return {number for number in numbers if client.is_marked_for_paper(election, number)}
 
 

@@ -24,6 +24,7 @@ from typing import NamedTuple
 from quorate_client import Client, LocalError, NotFound, QuorateError, Untrusted
 from quorate_client.errors import local_error
 from quorate_counting.definition import MEMBERS
+from quorate_office.election_sets import join_parts
 from quorate_office.roll.cards import unended_meetings
 from quorate_office.roll.credentials import CODES_FILE, CodeList, Letter, open_codes
 from quorate_office.roll.electorates.announced import open_electorates
@@ -152,7 +153,8 @@ class Deliverer:
         """Return the titles that anybody may read, by name. Raises QuorateError."""
         client, _ = self._ensure_open()
         titles: dict[str, str] = {}
-        for election in client.list_elections(page_size=ballots.PAGE_SIZE, past_decisions=False):
+        elections = client.list_elections(page_size=ballots.PAGE_SIZE, past_decisions=False)
+        for election in join_parts(client, elections):
             if not election.members_only and not election.meeting:
                 titles[election.name] = election.title
         for meeting in unended_meetings(client):

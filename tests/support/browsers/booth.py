@@ -21,6 +21,7 @@ MODULES = (
     "formats/bytes",
     "formats/canonical_json",
     "formats/definition",
+    "formats/election_set",
     "formats/announcement",
     "formats/questions",
     "formats/archive",

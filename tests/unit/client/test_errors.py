@@ -96,6 +96,7 @@ def test_the_package_exports_exactly_its_public_names() -> None:
         "SealedElection",
         "SealedStage",
         "SealedTerms",
+        "SetBallots",
         "SetCreatorsOutcome",
         "Survey",
         "Unauthenticated",

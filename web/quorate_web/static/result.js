@@ -3,15 +3,17 @@
 // the #, or their login has kept the code. Without either, the page's own advice stays.
 import { fetchDefinition } from "/booth/api/election.js";
 import { addServers, getSite } from "/booth/api/http.js";
+import { fromBase64 } from "/booth/formats/bytes.js";
 import { hint } from "/booth/ui/components.js";
 import { make } from "/booth/ui/dom.js";
 import { loadCatalogues, localized, setLanguage } from "/booth/ui/i18n.js";
 import { checkResult } from "/booth/views/result_check.js";
-import { linkedBallotStore, storedBallots } from "/booth/voter/ballot_store.js";
+import { derivePartCode, readCode } from "/booth/voter/codes.js";
+import { hasStoredBallot, linkedBallotStore, storedBallots } from "/booth/voter/ballot_store.js";
 import { hasSeveralVoters, recallLetter } from "/booth/voter/remembered_code.js";
 
 const box = /** @type {HTMLElement} */ (document.querySelector(".vote-check"));
-const { e = "", name = "", result = "", token } = box.dataset;
+const { name = "" } = box.dataset;
 const link = new URLSearchParams(location.hash.slice(1));
 const servers = document.body.dataset.entrances?.match(/\S+/g) ?? [];
 const signIn = document.getElementById("sign-in") ?? "";
@@ -23,8 +25,8 @@ async function loginCode() {
   return hasSeveralVoters(logins.length > 1) ? "" : (await recallLetter(storage_key, voter, name, "meeting" in box.dataset)).code;
 }
 
-/** Return links to this page at the site's other addresses. Each has its own storage and cookies. */
-function otherAddresses() {
+/** Return links to this page at the site's other addresses. Each has its own storage and cookies. @param {string} [token] */
+function otherAddresses(token) {
   const fields = new URLSearchParams(link);
   if (token) fields.set("t", token);
   const others = servers.map((each) => new URL(each)).filter(({ origin }) => origin !== location.origin);
@@ -35,26 +37,87 @@ function otherAddresses() {
   return others.length > 0 && make("p", { class: "hint" }, localized("check.addresses"), links);
 }
 
-async function start() {
-  const isLinked = ["e", "ballot", "key"].every((field) => link.get(field));
-  const code = isLinked ? "" : await loginCode();
-  if (!isLinked && !code) return;
-  setLanguage(document.documentElement.lang);
-  await loadCatalogues();
-  if (isLinked && link.get("e") !== e) return box.replaceChildren(hint("check.other"), signIn);
-  addServers(servers);
+/** Return the ballots that the link names. That of a set has one for each of the member's parts. */
+function linkedBallots() {
+  const [names, keys] = [link.getAll("ballot"), link.getAll("key")];
+  const all = link.getAll("e").map((hash, index) => new URLSearchParams({ e: hash, ballot: names[index] ?? "", key: keys[index] ?? "" }));
+  return all.filter((fields) => [...fields.values()].every(Boolean));
+}
+
+/** Return the reader's code for one election. @param {string} code of their login @param {HTMLElement} place */
+async function codeFor(code, { dataset: { electorate } }) {
+  return code && electorate ? derivePartCode(await readCode(code), fromBase64(electorate)) : code;
+}
+
+/**
+ * Check the reader's ballot in one election, and show that in its box.
+ *
+ * @param {HTMLElement} ownBox
+ * @param {{e: string, code: string, linked?: URLSearchParams}} subject
+ * @param {Parameters<typeof checkResult>[3]} options
+ */
+function check(ownBox, { e, code, linked }, options) {
   const whose = make("p", { class: "hint whose" });
   const findBallots = async () => {
-    const definition = await fetchDefinition(e, token);
-    if (code) return storedBallots(code, definition);
-    const ballot = await linkedBallotStore(link, definition)?.load();
+    const definition = await fetchDefinition(e, ownBox.dataset.token);
+    if (!linked) return storedBallots(code, definition);
+    const ballot = await linkedBallotStore(linked, definition)?.load();
     if (!ballot) return [];
     // A false mail could name the ballot of another member who has voted in this browser.
     whose.replaceChildren(localized("who.number", { number: String(ballot.number) }));
-    box.after(whose);
+    ownBox.after(whose);
     return [ballot];
   };
-  await checkResult(box, result, findBallots, { findDrawing: () => document, elsewhere: [isLinked && signIn, otherAddresses()] });
+  return checkResult(ownBox, ownBox.dataset.result ?? "", findBallots, options);
+}
+
+/** Check all of the reader's ballots in a set. Their parts move to the top. @param {string} setCode @param {URLSearchParams[]} links */
+async function checkSet(setCode, links) {
+  const parts = /** @type {HTMLElement[]} */ ([...document.querySelectorAll(".set-part")]);
+  const own = [];
+  for (const part of parts) {
+    const { e = "" } = part.dataset;
+    const code = await codeFor(setCode, part);
+    const linked = links.find((each) => each.get("e") === e);
+    if (linked || (code && (await hasStoredBallot(code, fromBase64(e))))) own.push({ part, e, code, linked });
+  }
+  if (!own.length) return box.replaceChildren(hint(links.length ? "check.other" : "check.elsewhere"), signIn);
+  document.getElementById("parts")?.prepend(...own.map(({ part }) => part));
+  box.replaceChildren(links.length > own.length ? hint("check.other") : "");
+
+  const checks = own.map(({ part, ...subject }) => {
+    const ownBox = /** @type {HTMLElement | null} */ (part.querySelector(".vote-check"));
+    const line = box.appendChild(summaryLine(part, ownBox));
+    const onShown = () => line.replaceChildren(...summaryLine(part, ownBox).childNodes);
+    const elsewhere = [otherAddresses(ownBox?.dataset.token)];
+    return () => ownBox && check(ownBox, subject, { findDrawing: () => part, elsewhere, onShown });
+  });
+  for (const run of checks) await run(); // one record at a time, for a phone's memory
+}
+
+/** Return a ballot's title, with the first words of its check, or of why it has no result. @param {HTMLElement} part @param {HTMLElement | null} ownBox */
+function summaryLine(part, ownBox) {
+  const alarm = ownBox?.querySelector(".problem :is(h3, p), .warn");
+  const words = ownBox ? (alarm ?? ownBox.querySelector(".done") ?? ownBox.querySelector("p")) : part.querySelector(".card p");
+  const kind = alarm ? "flaw" : words?.matches(".done") ? "done" : "hint";
+  const title = make("strong", {}, part.querySelector("h2")?.textContent);
+  return make("p", {}, title, make("br"), make("span", { class: kind }, words?.textContent ?? localized("check.busy")));
+}
+
+async function start() {
+  const links = linkedBallots();
+  const code = links.length ? "" : await loginCode();
+  if (!links.length && !code) return;
+  setLanguage(document.documentElement.lang);
+  await loadCatalogues();
+  addServers(servers);
+  if (box.id === "own-votes") return checkSet(code, links);
+
+  const { e = "", token } = box.dataset;
+  const linked = links.find((each) => each.get("e") === e);
+  if (links.length && !linked) return box.replaceChildren(hint("check.other"), signIn);
+  const elsewhere = [Boolean(linked) && signIn, otherAddresses(token)];
+  await check(box, { e, code: await codeFor(code, box), linked }, { findDrawing: () => document, elsewhere });
 }
 
 for (const each of document.querySelectorAll("a")) if (each.hreflang) each.hash = location.hash;

@@ -10,14 +10,18 @@ import typer
 from quorate_cli.options.common import NameArgument, Settings, file_option, with_settings
 from quorate_cli.options.locale import Language, check_zone, document_language, readable_settings
 from quorate_cli.output import console
-from quorate_cli.output.outcomes import require_available
+from quorate_cli.output.outcomes import rejected, require_available
+from quorate_client import Client
 from quorate_client.files.io import write_file
-from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH
+from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH, Certificate
+from quorate_counting.publishing.export import write_certificate_page
 from quorate_office.code_count import count_in_folder
-from quorate_office.i18n import Edge
+from quorate_office.election_sets import find_whole, require_announced
+from quorate_office.i18n import Edge, translations
 from quorate_office.named_votes import find_roll_call
-from quorate_office.publishing import fetch_publication, with_tellers, write_certificate
+from quorate_office.publishing import fetch_publication, with_tellers, word_certificate
 from quorate_office.rounds import with_rounds
+from quorate_office.set_results import certificate_of_set, list_parts
 
 
 def _check_organisation(value: str) -> str:
@@ -76,28 +80,43 @@ def certificate(  # noqa: PLR0913 - one argument per option
     if zone is not None:
         stored = replace(stored, time_zone=zone)
     format_end = partial(stored.format_time, language=language_tag, edge=Edge.UNTIL)
-    with settings.client() as client:
-        results = client.get_results(name)
+
+    def certify(client: Client, election: str) -> Certificate:
+        results = client.get_results(election)
         require_available(results)
         publication = fetch_publication(
-            client, name, results, language=language_tag, format_end=format_end
+            client, election, results, language=language_tag, format_end=format_end
         )
         publication = with_tellers(client, Path(), publication)
         result_page = f"{stored.site.rstrip('/')}/result" if stored.site else ""
         publication = with_rounds(client, publication, result_page)
-        code_count = count_in_folder(client, Path(), name)
         profile = settings.profile()
         is_officer = profile.lab or bool(profile.officers)
-        roll_call = find_roll_call(client, publication, whole=True) if is_officer else None
-    page = write_certificate(
-        publication,
-        organisation=organisation,
-        language=language_tag,
-        zone=stored.zone,
-        conventions=stored.conventions,
-        code_count=code_count,
-        roll_call=roll_call,
-    )
+        return word_certificate(
+            publication,
+            organisation=organisation,
+            language=language_tag,
+            zone=stored.zone,
+            conventions=stored.conventions,
+            code_count=count_in_folder(client, Path(), election),
+            roll_call=find_roll_call(client, publication, whole=True) if is_officer else None,
+        )
+
+    with settings.client() as client:
+        election_set = find_whole(client, name)
+        if election_set is None:
+            words = certify(client, name)
+        else:
+            require_announced(election_set)
+            if not election_set.standing:
+                raise rejected("ELECTION_ANNULLED", election_set.as_election().annulled_because)
+            parts = [
+                certify(client, part) if isinstance(part, str) else part
+                for part in list_parts(client, election_set)
+            ]
+            gettext = translations(language_tag, stored.conventions.shares_word).gettext
+            words = certificate_of_set(election_set, parts, gettext)
+    page = write_certificate_page(words, language_tag)
     if to is None:
         console.print_bytes(page)
     else:

@@ -17,6 +17,8 @@ import { readEntry, removeEntry, writeEntry } from "./storage.js";
 
 /** @typedef {import("../formats/definition.js").Definition} Definition */
 
+const ENTRY_PREFIX = "quorate-ballot-";
+
 /**
  * Return the place of one voter's ballot in one election.
  *
@@ -24,8 +26,20 @@ import { readEntry, removeEntry, writeEntry } from "./storage.js";
  * @param {Definition} definition
  */
 export async function openBallotStore(code, definition) {
-  const secret = (/** @type {string} */ purpose) => derive(utf8(code.slice(0, -1)), definition.e, tag(purpose));
-  return new BallotStore(definition, toHex(await secret("storage-name")), await secret("storage-key"));
+  const { name, key } = await derivePlace(code, definition.e);
+  return new BallotStore(definition, name, key);
+}
+
+/** @param {string} code @param {Uint8Array} e the election's hash */
+async function derivePlace(code, e) {
+  const secret = (/** @type {string} */ purpose) => derive(utf8(code.slice(0, -1)), e, tag(purpose));
+  return { name: toHex(await secret("storage-name")), key: await secret("storage-key") };
+}
+
+/** Return whether this browser keeps a ballot. That needs no definition. @param {string} code @param {Uint8Array} e */
+export async function hasStoredBallot(code, e) {
+  const { name, key } = await derivePlace(code, e);
+  return Boolean(await readEntry(ENTRY_PREFIX + name, key));
 }
 
 /** Return the place that a link names, or null if it is damaged. @param {URLSearchParams} link @param {Definition} definition */
@@ -53,7 +67,7 @@ export class BallotStore {
   /** @param {Definition} definition @param {string} name @param {Uint8Array} key */
   constructor(definition, name, key) {
     this.#definition = definition;
-    this.#name = `quorate-ballot-${name}`;
+    this.#name = ENTRY_PREFIX + name;
     this.#key = key;
     /** What a link to the result has behind the #. */
     this.link = { e: toBase64(definition.e), ballot: name, key: toBase64(key) };

@@ -3,19 +3,28 @@
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import partial
+from typing import NamedTuple
 
 from starlette.responses import Response
 
-from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH, Certificate, NamedVotes
+from quorate_client import ElectionSet
+from quorate_counting.publishing.certificate import (
+    MAX_ORGANISATION_LENGTH,
+    AnnulledPart,
+    Certificate,
+    NamedVotes,
+)
 from quorate_counting.publishing.certificate import certificate as word_certificate
 from quorate_counting.publishing.code_count import describe_code_count
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.publishing.sentences import Translate
+from quorate_office.election_sets import find_whole
 from quorate_office.named_votes import describe_roll_call, find_roll_call
 from quorate_office.publishing import find_publication, with_tellers
 from quorate_office.results import certificate_times
 from quorate_office.rounds import with_rounds
+from quorate_office.set_results import certificate_of_set, list_parts
 from quorate_web.desk.elections.code_count import read_disclosed
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.page import Page
@@ -33,6 +42,32 @@ class ResultPage(Page):
     publication: Publication
     questions: Sequence[Section]
     remarks: Sequence[str]
+
+
+class PartResult(NamedTuple):
+    """One part of a set: its result, or a `note` on why it has none."""
+
+    title: str
+    name: str = ""
+    questions: Sequence[Section] = ()
+    remarks: Sequence[str] = ()
+    note: str = ""
+
+
+@dataclass(frozen=True, kw_only=True)
+class SetResultPage(Page):
+    """The results of all parts of a set."""
+
+    template = "desk/elections/set_result.html"
+
+    name: str
+    title: str
+    part_results: Sequence[PartResult]
+
+
+class _PublishedSet(NamedTuple):
+    election_set: ElectionSet
+    parts: Sequence[Publication | AnnulledPart]
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -55,7 +90,7 @@ async def result(ctx: DeskContext) -> Response:
     name = ctx.query("name")
     publication = await _publication(ctx, name, ctx.language)
     if publication is None:
-        return redirect("/election", name=name)
+        return await _set_result(ctx, name) or redirect("/election", name=name)
     page = ResultPage(
         name=name,
         publication=publication,
@@ -65,31 +100,55 @@ async def result(ctx: DeskContext) -> Response:
     return ctx.render_page(page)
 
 
+async def _set_result(ctx: DeskContext, name: str) -> Response | None:
+    """Show the results of a set, if this is its name and they are complete."""
+    published = await _published_set(ctx, name, ctx.language)
+    if published is None:
+        return None
+    parts = [
+        PartResult(part.title, note=part.describe(ctx.gettext))
+        if isinstance(part, AnnulledPart)
+        else PartResult(part.title, part.name, sections(part, ctx.gettext), remarks_for(ctx, part))
+        for part in published.parts
+    ]
+    title = published.election_set.terms.title
+    return ctx.render_page(SetResultPage(name=name, title=title, part_results=parts))
+
+
 @desk_page
 async def certificate(ctx: DeskContext) -> Response:
     """Show a result's certificate, in the organisation's name or in the one that was entered."""
     name = ctx.query("name")
-    publication = await _publication(ctx, name, ctx.document_language)
-    if publication is None:
-        return redirect("/election", name=name)
     organisation = ctx.query("organisation")[:MAX_ORGANISATION_LENGTH] or ctx.desk.organisation.name
+    localizer = ctx.site.renderer.localizers[ctx.document_language]
+    if publication := await _publication(ctx, name, ctx.document_language):
+        words = await _certify(ctx, publication, organisation)
+    elif published := await _published_set(ctx, name, ctx.document_language):
+        parts = [
+            part if isinstance(part, AnnulledPart) else await _certify(ctx, part, organisation)
+            for part in published.parts
+        ]
+        words = certificate_of_set(published.election_set, parts, localizer.catalogue.gettext)
+    else:
+        return redirect("/election", name=name)
+    page = CertificatePage(
+        name=name, certificate=words, written_in=localizer.language, organisation=organisation
+    )
+    return ctx.render_page(page)
+
+
+async def _certify(ctx: DeskContext, publication: Publication, organisation: str) -> Certificate:
     localizer = ctx.site.renderer.localizers[ctx.document_language]
     with_names = await ctx.desk.run(
         partial(with_tellers, folder=ctx.desk.folder, publication=publication)
     )
     format_time = certificate_times(publication, localizer.format_timestamp)
     gettext = localizer.catalogue.gettext
-    disclosed = await read_disclosed(ctx, name)
+    disclosed = await read_disclosed(ctx, publication.name)
     about_codes = describe_code_count(disclosed.code_count, gettext)
     words = word_certificate(with_names, organisation, format_time, gettext, about_codes)
     named_votes = await read_named_votes(ctx, publication, gettext, whole=True)
-    page = CertificatePage(
-        name=name,
-        certificate=replace(words, named_votes=named_votes),
-        written_in=localizer.language,
-        organisation=organisation,
-    )
-    return ctx.render_page(page)
+    return replace(words, named_votes=named_votes)
 
 
 async def read_named_votes(
@@ -100,6 +159,20 @@ async def read_named_votes(
         return []
     roll_call = await ctx.desk.run(partial(find_roll_call, publication=publication, whole=whole))
     return describe_roll_call(roll_call, publication, gettext)
+
+
+async def _published_set(ctx: DeskContext, name: str, language: str) -> _PublishedSet | None:
+    """Return the set of this name, once every part that stands has its result."""
+    election_set = await ctx.desk.run(partial(find_whole, name=name))
+    if election_set is None or not election_set.standing:
+        return None
+    parts = list[Publication | AnnulledPart]()
+    for listed in await ctx.desk.run(partial(list_parts, election_set=election_set)):
+        part = await _publication(ctx, listed, language) if isinstance(listed, str) else listed
+        if part is None:
+            return None
+        parts.append(part)
+    return _PublishedSet(election_set, parts)
 
 
 async def _publication(ctx: DeskContext, name: str, language: str) -> Publication | None:

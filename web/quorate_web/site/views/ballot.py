@@ -22,9 +22,9 @@ from quorate_client import (
     CastBallotOutcome,
     ElectionDetails,
     ElectionState,
-    MyBallots,
     NotDone,
     NotFound,
+    SetBallots,
     Unauthenticated,
     Unknown,
     new_request_id,
@@ -92,7 +92,7 @@ class BallotPage(Page):
     weight: int
     has_rare_weight: bool
     """Whether the totals of a count by weight could reveal this voter's vote."""
-    my_ballots: MyBallots | None = None
+    my_ballots: SetBallots | None = None
     """All of the voter's ballots, if this one is part of a set."""
     earlier_advice: messages.MessageTexts = ()
     """About those of them that another browser has cast."""
@@ -153,7 +153,7 @@ async def open_ballot(ctx: RequestContext, name: str) -> Response:
         return redirect("/meeting", name=mine.election.meeting)
     if mine.election.sealed:
         return redirect("/booth/", name=mine.election.part_of or name)
-    if name == mine.election.part_of and (my_ballots := MyBallots.of(mine)):
+    if name == mine.election.part_of and (my_ballots := SetBallots.of(mine)):
         return go_on(ctx, my_ballots)
     return await _show_own_ballot(ctx, mine)
 
@@ -174,7 +174,7 @@ async def _show_own_ballot(ctx: RequestContext, mine: MyElection) -> Response:
 
 
 def _ballots_left(mine: MyElection) -> Sequence[MyElection]:
-    my_ballots = MyBallots.of(mine)
+    my_ballots = SetBallots.of(mine)
     return my_ballots.left if my_ballots else ()
 
 
@@ -374,7 +374,7 @@ async def _show_ballot(
     earlier_advice: messages.MessageTexts = ()
     if voter and details.election.part_of:
         listed = mine or await find_my_election(ctx, voter, details.election.name)
-        my_ballots = MyBallots.of(listed) if listed else None
+        my_ballots = SetBallots.of(listed) if listed else None
         if listed and my_ballots and my_ballots.cast_count and not has_voted_here(ctx, listed):
             earlier_advice = (
                 messages.EARLIER_BALLOT,

@@ -9,7 +9,7 @@ from urllib.parse import quote
 
 from starlette.responses import Response
 
-from quorate_client import ElectionState, MyBallots, QuorateError, Unauthenticated
+from quorate_client import ElectionState, QuorateError, SetBallots, Unauthenticated
 from quorate_client.election_sets import leading_part
 from quorate_client.meeting_models import MeetingState, MeetingSummary
 from quorate_proto.signing.encoding import to_base64
@@ -43,7 +43,7 @@ class ElectionRow(NamedTuple):
     paper_until: datetime | None = None
     """Set while the count waits for paper ballots."""
     is_decision: bool = False
-    ballots: MyBallots | None = None
+    ballots: SetBallots | None = None
     """Set if the row stands for a set of elections."""
 
 
@@ -161,7 +161,7 @@ def _as_one_election(mine: MyElection) -> MyElection:
         return mine
     whole = MyElection()
     whole.CopyFrom(mine)
-    if my_ballots := MyBallots.of(mine):
+    if my_ballots := SetBallots.of(mine):
         whole.election.CopyFrom(leading_part([ballot.election for ballot in my_ballots.ballots]))
         whole.voted = my_ballots.are_all_cast
         has_mark = any(ballot.on_paper for ballot in my_ballots.ballots)
@@ -236,5 +236,5 @@ def election_row(mine: MyElection) -> ElectionRow:
         on_paper=mine.on_paper,
         paper_until=election.paper.deadline.ToDatetime(UTC) if election.paper.awaited else None,
         is_decision=election.is_decision,
-        ballots=MyBallots.of(mine),
+        ballots=SetBallots.of(mine),
     )

@@ -20,9 +20,9 @@ from quorate_client import (
     CheckBallotOutcome,
     CheckedBallot,
     ElectionDetails,
-    MyBallots,
     NotDone,
     QuorateError,
+    SetBallots,
     Unknown,
 )
 from quorate_client.files.ballot_file import SavedBallot, encode_ballot
@@ -68,7 +68,7 @@ class ReceiptPage(Page):
     fresh: bool
     """True for the ballot that this browser cast last. False for one that was typed in."""
     following: NextBallot | None
-    my_ballots: MyBallots | None = None
+    my_ballots: SetBallots | None = None
     """All of the voter's ballots, if a fresh one is part of a set."""
     file: str
     """A fresh receipt's file, in base64."""
@@ -332,7 +332,7 @@ async def _read_if_possible(ctx: RequestContext, name: str) -> ElectionDetails |
         return None
 
 
-async def _read_my_ballots(ctx: RequestContext, part: str) -> MyBallots | None:
+async def _read_my_ballots(ctx: RequestContext, part: str) -> SetBallots | None:
     """Return the voter's ballots in the set of this part, if the nodes report them promptly."""
     if ctx.session is None:
         return None
@@ -340,4 +340,4 @@ async def _read_my_ballots(ctx: RequestContext, part: str) -> MyBallots | None:
         mine = await asyncio.wait_for(find_my_election(ctx, ctx.session, part), NEXT_S)
     except (QuorateError, TimeoutError):
         return None
-    return MyBallots.of(mine) if mine else None
+    return SetBallots.of(mine) if mine else None

@@ -1,14 +1,24 @@
 """An election's result as a page, a certificate or a file, or why there is none yet."""
 
+import asyncio
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 
 from starlette.responses import Response
 
-from quorate_client import ElectionDetails, GetResultsOutcome, Results, SealedElection, reading_with
+from quorate_client import (
+    ElectionDetails,
+    ElectionSet,
+    ElectionState,
+    GetResultsOutcome,
+    Results,
+    SealedElection,
+    reading_with,
+)
+from quorate_client.election_sets import leading_part
 from quorate_client.validation import from_microseconds
-from quorate_counting.publishing.certificate import Certificate, certificate
+from quorate_counting.publishing.certificate import AnnulledPart, Certificate, certificate
 from quorate_counting.publishing.code_count import NO_DESK, describe_code_count
 from quorate_counting.publishing.export import write_csv, write_json, write_page
 from quorate_counting.publishing.publication import Publication
@@ -17,13 +27,17 @@ from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.publishing import describe_sealed, read_publication
 from quorate_office.results import FormatEnd, certificate_times
 from quorate_office.rounds import add_rounds, published_runoffs
+from quorate_office.set_results import certificate_of_set, describe_parts, removed_names
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.record_pb2 import GetSealedElectionResponse
+from quorate_record.election_sets import Part
 from quorate_web.server.i18n import End, Text, lazy
 from quorate_web.server.messages import MessageTexts, annulled, awaits_paper, no_result_yet
 from quorate_web.server.page import Page
+from quorate_web.server.reader import current_reader, read_token_for
 from quorate_web.server.remarks import remarks_for
+from quorate_web.server.removals import find_removal
 from quorate_web.server.request import RequestContext, page, redirect
 from quorate_web.server.settings import Settings
 
@@ -50,6 +64,35 @@ class ResultPage(Page):
     read_token: str = field(repr=False)
     """In base64. It is empty unless the election is for members only."""
     restored: GetSealedElectionResponse.Restored | None
+    electorate: str = ""
+    """In base64. In a part of a set, a voter's code for the part follows from it."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class PartView:
+    """One part on a set's page: its result, or the `reason` why it has none.
+
+    `electorate` and `election_hash` are in base64. The latter is empty unless it is sealed.
+    """
+
+    title: str
+    electorate: str
+    election_hash: str
+    result: ResultPage | None = None
+    reason: MessageTexts = ()
+
+
+@dataclass(frozen=True, kw_only=True)
+class SetResultPage(Page):
+    """The results of a set of elections, as far as they are published."""
+
+    template = "set_result.html"
+
+    name: str
+    title: str
+    part_views: Sequence[PartView]
+    is_complete: bool
+    """Whether each part that stands has its result."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -110,48 +153,133 @@ async def result(ctx: RequestContext) -> Response:
     """Show a result, or say when to look again."""
     name = ctx.query("name")
     results = await ctx.client.get_results(name)
-    if results.outcome != GetResultsOutcome.AVAILABLE:
-        return await _show_pending(ctx, name, results)
+    if results.outcome == GetResultsOutcome.AVAILABLE:
+        return ctx.render_page(await _result_page(ctx, name, results))
+    if election_set := await _find_set(ctx, name, results):
+        return await _show_set(ctx, election_set)
+    return await _show_pending(ctx, name, results)
+
+
+async def _result_page(ctx: RequestContext, name: str, results: Results) -> ResultPage:
     localizer = ctx.site.renderer.localizers[ctx.language]
     translate = localizer.catalogue.gettext
     published = await _read_published(ctx, name, results, ctx.language, localizer.format_end)
     published = await _with_rounds(ctx, published)
     election = published.details.election if published.details else None
-    read_token = ctx.reader.token(name) if election and election.members_only else b""
-    if election and published.sealed:
+    read_token = read_token_for(name) if election and election.members_only else b""
+    if election and published.sealed and current_reader():
         ctx.reader.add(election.sealed, read_token)  # The link to the record names it by its hash.
-    result_page = ResultPage(
+    return ResultPage(
         publication=published.publication,
         questions=sections(published.publication, translate),
         remarks=remarks_for(ctx, published.publication),
         election=election,
         election_hash=to_base64(election.sealed) if election else "",
         read_token=to_base64(read_token),
+        electorate=to_base64(election.electorate) if election else "",
         restored=published.sealed.response.restored if published.sealed else None,
     )
-    return ctx.render_page(result_page)
+
+
+async def _find_set(ctx: RequestContext, name: str, results: Results) -> ElectionSet | None:
+    """Return the set of a name that no election has."""
+    if results.outcome != GetResultsOutcome.ELECTION_NOT_FOUND:
+        return None
+    election_set = await ctx.client.find_set(name)
+    return election_set if election_set and election_set.parts else None
+
+
+async def _list_parts(ctx: RequestContext, election_set: ElectionSet) -> list[str | AnnulledPart]:
+    with reading_with(next(iter(election_set.read_tokens.values()), b"")):  # any part's serves
+        removals = {
+            name: await find_removal(ctx.client, name) for name in removed_names(election_set)
+        }
+    return describe_parts(election_set, removals)
+
+
+async def _show_set(ctx: RequestContext, election_set: ElectionSet) -> Response:
+    """Show every part's result. While none has one, say why."""
+    titles = {part.name: part.title for part in election_set.parts}
+
+    async def read_part(part: Part, listed: str | AnnulledPart) -> PartView:
+        view = PartView(
+            title=titles.get(part.name, part.name),
+            electorate=to_base64(part.electorate_id),
+            election_hash=to_base64(part.definition_hash) if election_set.terms.is_sealed else "",
+        )
+        if isinstance(listed, AnnulledPart):
+            reason = annulled(listed.reason) if listed.reason else (lazy("Annulled."),)
+            return replace(view, title=listed.title, reason=reason)
+        with reading_with(election_set.read_token(listed)):
+            results = await ctx.client.get_results(listed)
+            if results.outcome == GetResultsOutcome.AVAILABLE:
+                return replace(view, result=await _result_page(ctx, listed, results))
+            return replace(view, reason=await _why_pending(ctx, listed, results) or ())
+
+    leading = leading_part(election_set.parts)
+    if leading.state in {ElectionState.OPEN, ElectionState.ANNOUNCED}:  # spares reading each part
+        return ctx.show_message(*no_result_yet(leading))
+    listed_parts = await _list_parts(ctx, election_set)
+    views = await asyncio.gather(*map(read_part, election_set.terms.parts, listed_parts))
+    standing = [
+        view for view, listed in zip(views, listed_parts, strict=True) if isinstance(listed, str)
+    ]
+    if not any(view.result for view in standing):
+        reasons = [view.reason for view in (*standing, *views) if view.reason]
+        return ctx.show_message(*reasons[0]) if reasons else await ctx.show_not_found()
+    # The tokens of the parts' run-offs may have pushed this one out of the cookie.
+    ctx.reader.add(election_set.name, election_set.read_token(leading.name))
+    set_page = SetResultPage(
+        name=election_set.name,
+        title=election_set.terms.title,
+        part_views=views,
+        is_complete=all(view.result for view in standing),
+    )
+    return ctx.render_page(set_page)
 
 
 @page
 async def site_certificate(ctx: RequestContext) -> Response:
     """Show a result's certificate, in the name of the site's organisation if that is set."""
-    organisation = ctx.site.settings.organisation
-    is_named = organisation != Settings.model_fields["organisation"].default
     name = ctx.query("name")
     results = await ctx.client.get_results(name)
-    if results.outcome != GetResultsOutcome.AVAILABLE:
+    if results.outcome == GetResultsOutcome.AVAILABLE:
+        content = await _certify(ctx, name, results)
+        return ctx.render_page(CertificatePage(certificate=content, name=name))
+    election_set = await _find_set(ctx, name, results)
+    if election_set is None:
         return await _show_pending(ctx, name, results)
+    if not election_set.standing:
+        return redirect("/result", name=name)
+
+    parts = list[Certificate | AnnulledPart]()
+    for listed in await _list_parts(ctx, election_set):
+        if isinstance(listed, AnnulledPart):
+            parts.append(listed)
+            continue
+        with reading_with(election_set.read_token(listed)):
+            results = await ctx.client.get_results(listed)
+            if results.outcome != GetResultsOutcome.AVAILABLE:
+                return await _show_pending(ctx, listed, results)
+            parts.append(await _certify(ctx, listed, results))
+    gettext = ctx.site.renderer.localizers[ctx.language].catalogue.gettext
+    content = certificate_of_set(election_set, parts, gettext)
+    return ctx.render_page(CertificatePage(certificate=content, name=name))
+
+
+async def _certify(ctx: RequestContext, name: str, results: Results) -> Certificate:
+    organisation = ctx.site.settings.organisation
+    is_named = organisation != Settings.model_fields["organisation"].default
     localizer = ctx.site.renderer.localizers[ctx.language]
     published = await _read_published(ctx, name, results, ctx.language, localizer.format_end)
     published = await _with_rounds(ctx, published)
-    content = certificate(
+    return certificate(
         published.publication,
         organisation if is_named else "",
         certificate_times(published.publication, localizer.format_timestamp),
         localizer.catalogue.gettext,
         describe_code_count(NO_DESK, localizer.catalogue.gettext),
     )
-    return ctx.render_page(CertificatePage(certificate=content, name=name))
 
 
 @page
@@ -173,6 +301,12 @@ async def result_file(ctx: RequestContext) -> Response:
 
 async def _show_pending(ctx: RequestContext, name: str, results: Results) -> Response:
     """Say why there is no result to show."""
+    texts = await _why_pending(ctx, name, results)
+    return await ctx.show_not_found() if texts is None else ctx.show_message(*texts)
+
+
+async def _why_pending(ctx: RequestContext, name: str, results: Results) -> MessageTexts | None:
+    """Return why an election has no result; None if the visitor cannot find it."""
     texts: MessageTexts
     match results.outcome:
         case GetResultsOutcome.ELECTION_OPEN:
@@ -192,8 +326,8 @@ async def _show_pending(ctx: RequestContext, name: str, results: Results) -> Res
         case GetResultsOutcome.ELECTION_ANNULLED:
             texts = annulled(results.annulled_because)
         case _:
-            return await ctx.show_not_found()
-    return ctx.show_message(*texts)
+            return None
+    return texts
 
 
 def _next_step(election: SealedElection) -> MessageTexts:

@@ -4,7 +4,7 @@ from dataclasses import dataclass
 
 from starlette.responses import Response
 
-from quorate_client import ElectionState, MyBallots
+from quorate_client import ElectionState, SetBallots
 from quorate_web.server import messages
 from quorate_web.server.page import Page
 from quorate_web.server.request import RequestContext, redirect
@@ -17,11 +17,11 @@ class AllCastPage(Page):
 
     template = "all_cast.html"
 
-    my_ballots: MyBallots
+    my_ballots: SetBallots
     advice: messages.MessageTexts
 
 
-def go_on(ctx: RequestContext, my_ballots: MyBallots) -> Response:
+def go_on(ctx: RequestContext, my_ballots: SetBallots) -> Response:
     """Lead to the ballot that is due, or else say why none is.
 
     Each ballot has its own address, or Back would fill one in with the choices of another.

@@ -1,12 +1,12 @@
 """The small print that invitations link to: an election's risks and rules, for its voters."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 
 from starlette.responses import Response
 
-from quorate_client import ElectionState, NotFound
+from quorate_client import ElectionDetails, ElectionState, NotFound, reading_with
 from quorate_office.letters.mailing import LetterElection
 from quorate_office.letters.small_print import Paragraph, small_print
 from quorate_office.letters.wording import Wording
@@ -54,19 +54,28 @@ async def small_print_page(ctx: RequestContext) -> Response:
                 subject = await _read_subject(ctx, election.name)
     if subject is None:
         title = ""
-        current = [election for election in listed if election.state in _CURRENT]
+        current = _one_for_each_set(election for election in listed if election.state in _CURRENT)
     else:
         title = subject.title or subject.name
         current = []
     is_unknown = subject is None and bool(name or fingerprint)
+    wording = Wording(ctx.language, ctx.site.settings.shares_word)
     content = SmallPrintPage(
         name=name,
         title=title,
-        paragraphs=list(small_print(Wording(ctx.language, ctx.site.settings.shares_word), subject)),
+        paragraphs=list(small_print(wording, subject)),
         is_unknown=is_unknown,
         elections=current[:MAX_LISTED],
     )
     return ctx.render_page(content, 404 if is_unknown else 200)
+
+
+def _one_for_each_set(elections: Iterable[Election]) -> list[Election]:
+    by_name = dict[str, Election]()
+    for election in elections:
+        listed = Election(name=election.part_of) if election.part_of else election
+        by_name.setdefault(listed.name, listed)
+    return list(by_name.values())
 
 
 def _has_fingerprint(election: Election, fingerprint: str) -> bool:
@@ -77,14 +86,34 @@ def _has_fingerprint(election: Election, fingerprint: str) -> bool:
 
 
 async def _read_subject(ctx: RequestContext, name: str) -> LetterElection | None:
-    """Return the election of this name, or else the meeting, as its invitations describe it."""
+    """Return the election, set or meeting of this name, as its invitations describe it."""
     with suppress(NotFound):
         details = await ctx.client.get_election_details(name)
-        if not details.election.sealed:
-            return LetterElection.of_plain(name, details.definition)
-        sealed = await ctx.client.get_sealed_election(name)
-        return replace(LetterElection.of_sealed(sealed.definition), name=name)
+        if not details.election.part_of:
+            return await _describe(ctx, details)
     with suppress(NotFound):
         meeting = await ctx.client.get_meeting(name)
         return LetterElection.of_meeting(name, meeting.terms)
-    return None
+    election_set = await ctx.client.find_set(name)
+    if election_set is None or not election_set.parts:
+        return None
+    parts = list[LetterElection]()
+    for part in election_set.standing or election_set.parts:
+        with reading_with(election_set.read_token(part.name)):
+            parts.append(await _describe(ctx, await ctx.client.get_election_details(part.name)))
+    return replace(
+        parts[0],
+        name=election_set.name,
+        title=election_set.terms.title,
+        weighted=any(part.weighted for part in parts),
+        election_set=election_set,
+        sealed_parts=tuple(part.sealed for part in parts if part.sealed),
+    )
+
+
+async def _describe(ctx: RequestContext, details: ElectionDetails) -> LetterElection:
+    name = details.election.name
+    if not details.election.sealed:
+        return LetterElection.of_plain(name, details.definition)
+    sealed = await ctx.client.get_sealed_election(name)
+    return replace(LetterElection.of_sealed(sealed.definition), name=name)
