@@ -217,3 +217,17 @@ def test_command_for_one_election_names_the_parts(union, officer):
     assert "perhaps 'Congress'" in officer.type("election", "show", "Congres", exit_code=REJECTED)
     listed = json.loads(officer.type("election", "list", "--json"))
     assert [election["part_of"] for election in listed] == [NAME] * 3
+
+
+def test_file_of_a_running_set_never_costs_its_key(union, officer):
+    union.announce(NAME, HELD)
+    [key] = Path("keys").glob("*.secret")
+    thaw = ("election", "thaw", "Congress.toml", "--yes")
+    assert "it is announced" in officer.type(*thaw, exit_code=REJECTED)
+
+    file = Path("Congress.toml")
+    common_only = file.read_text().partition('\n[[questions]]\ntext = "Who shall be')[0]
+    file.write_text(common_only.replace("Congress", "Chair"))
+    assert Path(officer.ask("election", "announce", str(file), "--yes")["key"]).name != key.name
+    officer.type("election", "annul", "Chair", "--reason=A trial", "--yes")
+    assert key.exists()

@@ -38,7 +38,6 @@ choices = ["Ann Archer", "Ben Bold"]
 text = "Which two shall assist?"
 choices = ["Cyn Cole", "Dee Dunn", "Eli East"]
 seats = 2                              # voters choose one or two
-# groups = ["north"]                   # only these groups vote on it: docs/guides/districts.md
 # method = "cumulative"                # or give both votes to one: docs/guides/bylaws.md
 
 [[questions]]

@@ -100,12 +100,13 @@ def hold_again(client: Client, folder: Path, name: str) -> Repeat:
     NotFound and LocalError.
     """
     election_set = find_set(client, name)
-    first = client.get_election(name) if election_set is None else election_set.as_election()
+    parts = [part.name for part in election_set.parts] if election_set else []
+    originals = [_read_original(client, part) for part in parts or [name]]
+    details, sealed = originals[0]
+    first = details.election if election_set is None else election_set.as_election()
     name = first.name
     require_restored(first)
-    parts = [first] if election_set is None else election_set.parts
-    originals = [_read_original(client, part) for part in parts]
-    was_stranded = any(is_stranded(sealed) for _, sealed in originals)
+    was_stranded = any(is_stranded(part) for _, part in originals)
     if first.meeting or (first.state in RUNNING and not was_stranded):
         problem = f"{name} is still open, or is a meeting's vote; it cannot be held again here"
         raise local_error(problem, code="repeat-not-due", name=name)
@@ -117,7 +118,6 @@ def hold_again(client: Client, folder: Path, name: str) -> Repeat:
     voters = require_election_voters(client, name) if first.named_voters else ()
     wording = Wording(Organisation.load(folder).language)
     repeat = _next_repeat(client, folder, first, wording)
-    details, sealed = originals[0]
     first_title = details.definition.title if election_set is None else election_set.terms.title
     title = repeat.name if sealed else _shortened(wording.plain("repeat.title", title=first_title))
     definitions = [_definition(client, *original) for original in originals]
@@ -148,13 +148,10 @@ def _removed_parts(folder: Path, election_set: ElectionSet) -> list[Definition]:
     ]
 
 
-def _read_original(
-    client: Client, election: Election
-) -> tuple[ElectionDetails, SealedElection | None]:
-    details = client.get_election_details(election.name)
-    if not election.sealed:
-        return details, None
-    return details, client.get_sealed_election(election.name, e=election.sealed)
+def _read_original(client: Client, name: str) -> tuple[ElectionDetails, SealedElection | None]:
+    details = client.get_election_details(name)
+    election_hash = details.election.sealed
+    return details, client.get_sealed_election(name, e=election_hash) if election_hash else None
 
 
 def _shortened(text: str, room: int = 0) -> str:

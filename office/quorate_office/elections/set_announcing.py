@@ -75,20 +75,10 @@ def make_key(client: Client, setup: SetupFolder, passphrase: str) -> KeyFile:
     return backup
 
 
-def forget_former_key(client: Client, setup: SetupFolder) -> None:
-    """Let a file that was used for an earlier set, under another name, begin with a new key."""
-    draft = setup.draft()
-    if draft is None or draft.title == setup.written().name:
-        return
-    earlier = client.find_set(draft.title)
-    if earlier is not None and earlier.terms.set_id == draft.election_id:
-        setup.clear()
-
-
 def _make_key(
     client: Client, setup: SetupFolder, written: WrittenElection, passphrase: str
 ) -> ElectionKey:
-    forget_former_key(client, setup)
+    setups.forget_former_set(client, setup)
     return announcing.create_key(client, setup, written, passphrase)
 
 
@@ -115,7 +105,7 @@ def announce(  # noqa: PLR0913 - the officer's answers
                 require_https((setup.codes_file or setup.file).parent, written.definition.groups)
                 if makes_key:
                     _make_key(client, setup, written, passphrase)
-                forget_former_key(client, setup)
+                setups.forget_former_set(client, setup)
                 key = announcing.saved_key(setup)
             result = _put_set(client, setup, written, key, passphrase, progress)
             if result.outcome != ActionOutcome.DONE:
@@ -336,6 +326,4 @@ def thaw(client: Client, setup: SetupFolder, *, discard: bool = False) -> Action
     codes = setup.codes()
     with codes.locked():
         drop_unannounced(client, codes)
-    with setup.locked():
-        forget_former_key(client, setup)
     return setups.thaw(client, setup, discard=discard)

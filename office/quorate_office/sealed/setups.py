@@ -33,6 +33,7 @@ from quorate_client.validation import from_microseconds
 from quorate_common.messages import Message
 from quorate_counting.pitfalls import find_pitfalls
 from quorate_office.election_sets import election_or_set
+from quorate_office.election_toml import read_election_file
 from quorate_office.nomination_records import Source, SourceKind, forget_call
 from quorate_office.roll import named_voters
 from quorate_office.roll.directory import Member
@@ -103,6 +104,9 @@ def thaw(client: Client, setup: SetupFolder, *, discard: bool = False) -> Action
     The election's file stays for another attempt, unless it is to be `discard`ed too.
     """
     with setup.locked():
+        forget_former_set(client, setup)
+        if _has_key_of_set(client, setup):
+            return ActionResult(ActionOutcome.ACT_REFUSED, refused_because="it is announced")
         election_id = setup.election_id()
         definition = setup.definition()
         if election_id is None:
@@ -159,6 +163,7 @@ def clear_if_thawed(client: Client, setup: SetupFolder) -> None:
 
     The caller holds the setup's lock.
     """
+    forget_former_set(client, setup)
     election_id = setup.election_id()
     definition = setup.definition()
     if definition is not None and definition.codes:
@@ -167,6 +172,27 @@ def clear_if_thawed(client: Client, setup: SetupFolder) -> None:
             _clear(client, setup, definition.election_id)
     elif election_id is not None and _is_logged(client, "thaw", setup):
         _clear(client, setup, election_id)
+
+
+def forget_former_set(client: Client, setup: SetupFolder) -> None:
+    """Let a file that was announced as a set, and now has another name, begin with a new key.
+
+    The set's key stays. The caller holds the setup's lock.
+    """
+    former = setup.draft()
+    if (
+        former
+        and _has_key_of_set(client, setup)
+        and former.title != read_election_file(setup.file).name
+    ):
+        setup.clear()
+
+
+def _has_key_of_set(client: Client, setup: SetupFolder) -> bool:
+    """Return whether the cluster has a set that needs this setup's key."""
+    former = setup.draft()
+    election_set = None if former is None else client.find_set(former.title)
+    return bool(former and election_set and election_set.terms.set_id == former.election_id)
 
 
 def drop_electorate(client: Client, setup: SetupFolder, election_id: bytes) -> None:

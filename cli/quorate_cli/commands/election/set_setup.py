@@ -110,7 +110,7 @@ def announce_file(
             warn_if_empty(setup.codes())
             confirm(f"Announce {name}? It can't be changed afterwards.", yes=yes)
             with setup.locked():
-                set_announcing.forget_former_key(client, setup)
+                setups.forget_former_set(client, setup)
         passphrase = ""
         if is_sealed and not reviewed.is_done:
             passphrase = key_holder.get_passphrase(words_from, setups.key_of(setup))
