@@ -12,7 +12,6 @@ from quorate_client.api.clock import ClockApi
 from quorate_client.api.cluster import ClusterApi
 from quorate_client.api.decisions import DecisionsApi
 from quorate_client.api.deletion import DeletionApi
-from quorate_client.api.election_sets import ElectionSetApi
 from quorate_client.api.elections import ElectionsApi
 from quorate_client.api.electorates import ElectorateApi
 from quorate_client.api.erasure import ErasureApi
@@ -44,7 +43,6 @@ class AsyncClient(
     SealedAdminApi,
     PaperApi,
     ElectorateApi,
-    ElectionSetApi,
     DeletionApi,
     ErasureApi,
     ClockApi,

@@ -26,7 +26,6 @@ from quorate_counting.publishing.sentences import (
 from quorate_counting.rules import Headcount
 from quorate_proto.v1.election_pb2 import Election
 from quorate_record.formats.definition import needs_weights
-from quorate_record.formats.tally import Outcome
 
 if TYPE_CHECKING:
     from quorate_office.i18n import Edge
@@ -209,6 +208,8 @@ def describe_irregularities(
     election: SealedElection, translate: Translate = untranslated
 ) -> Iterator[str]:
     """Yield sentences on a counted election's ballots that did not count. Raises ValueError."""
+    from quorate_record.formats.tally import Outcome  # noqa: PLC0415 - plain results never need it
+
     response = election.response
     outcome = Outcome.read(response.outcome)
     if response.unopened:

@@ -1,24 +1,32 @@
-"""Officers' calls on electorates, and the signed actions that correct an election."""
+"""Calls on electorates and their sets, and the signed actions that correct an election."""
 
 from collections.abc import Iterable, Sequence
+from hashlib import sha256
 
 from quorate_client import validation
 from quorate_client.api.admin import AdminApi
 from quorate_client.api.base import Listing
 from quorate_client.api.roll import RollApi
+from quorate_client.election_sets import ElectionSet
+from quorate_client.errors import LocalError, NotFound
 from quorate_client.models import ActionResult
+from quorate_client.read_tokens import given_read_token
 from quorate_client.validation import MAX_PAGE_SIZE
 from quorate_common.data_format import DataFormat
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1 import roll_pb2
+from quorate_proto.v1.election_pb2 import GetSetRequest
+from quorate_proto.v1.election_pb2_grpc import ElectionServiceStub
 from quorate_proto.v1.roll_pb2 import ElectorateSummary, Voter
 from quorate_proto.v1.roll_pb2_grpc import RollServiceStub
+from quorate_record.election_sets import SetTerms
 
 
 class ElectorateApi(RollApi, AdminApi):
     """Calls on electorates. An electorate is the signed roll of one election or meeting.
 
-    `change_electorate` writes its entries.
+    `change_electorate` writes its entries. A set joins the electorates of several elections, so
+    that one code opens them all.
     """
 
     def list_entries(
@@ -108,3 +116,38 @@ class ElectorateApi(RollApi, AdminApi):
         await self._check_format(DataFormat.V6)
         fields = {"name": validation.text(name, "name")}
         return await self.submit_action("disclose", fields, act_id=act_id)
+
+    async def find_set(self, name: str, *, as_officer: bool = False) -> ElectionSet | None:
+        """Return the set that has this name, or a part with this name. None if there is none.
+
+        With `as_officer`, the turnout is included even if voters may not see it yet.
+        """
+        self._check_open()
+        request = GetSetRequest(name=validation.text(name, "name"))
+        try:
+            response = await self._read(
+                lambda channel: ElectionServiceStub(channel).GetSet,
+                request,
+                name,
+                as_officer=as_officer or self._is_reading_officer(),
+            )
+        except (NotFound, LocalError):  # the latter if the nodes are too old
+            return None
+        election_set = ElectionSet.from_message(response)
+        if given_read_token() is None:  # otherwise the tokens are one visitor's alone
+            self._read_tokens.update(election_set.read_tokens.items())
+        return election_set
+
+    async def put_set(self, name: str, terms: SetTerms) -> ActionResult:
+        """Store a set, whose electorates are written and whose parts come next (registrar)."""
+        await self._check_format(DataFormat.V9)
+        fields = {
+            "name": validation.text(name, "name"),
+            "terms": to_base64(sha256(terms.written).digest()),
+        }
+        return await self.submit_action("set", fields, attachment=terms.written)
+
+    async def give_up_set(self, name: str, set_id: bytes) -> ActionResult:
+        """Drop a set's unannounced parts, and the set itself if no other is left (registrar)."""
+        fields = {"id": to_base64(set_id), "name": validation.text(name, "name")}
+        return await self.submit_action("set-give-up", fields)

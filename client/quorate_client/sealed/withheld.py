@@ -11,7 +11,6 @@ from quorate_client.sealed.verify_election import SealedElection
 from quorate_counting.doubts import Doubts
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.rules import Headcount
-from quorate_record.formats.tally import Outcome
 
 
 def apply_doubts(
@@ -39,6 +38,8 @@ def apply_withholding(publication: Publication, sealed: SealedElection) -> Publi
 
 def _count_withheld(publication: Publication, sealed: SealedElection) -> Doubts:
     """Return the number and weight of the withheld ballots, or upper bounds for them."""
+    from quorate_record.formats.tally import Outcome  # noqa: PLC0415 - plain results never need it
+
     response = sealed.response
     if response.withheld_ballots:
         return Doubts(withheld=Headcount(response.withheld_ballots, response.withheld_weight))
