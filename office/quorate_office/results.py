@@ -228,8 +228,10 @@ def describe_irregularities(
     if outcome.duplicates:
         several = translate("Trackers that are there more than once, and count each time: {}.")
         yield several.format(len(outcome.duplicates))
-    if outcome.withheld:
-        definition = election.definition
+    definition = election.definition
+    if outcome.withheld == (1,) and not needs_weights(definition.questions):
+        yield translate("So few ballots were cast that they stay unopened, and don't count.")
+    elif outcome.withheld:
         unit = definition.weight_unit if needs_weights(definition.questions) else ""
         weights = [format_weight(weight, unit, translate) for weight in outcome.withheld]
         has_commas = any("," in weight for weight in weights)

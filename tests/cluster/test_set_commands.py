@@ -231,3 +231,20 @@ def test_file_of_a_running_set_never_costs_its_key(union, officer):
     assert Path(officer.ask("election", "announce", str(file), "--yes")["key"]).name != key.name
     officer.type("election", "annul", "Chair", "--reason=A trial", "--yes")
     assert key.exists()
+
+
+def test_district_with_too_few_ballots_holds_up_no_other(union, officer, server):
+    union.announce(NAME, HELD)
+    officer.type("mail", "invite", NAME, "--yes")
+    union.vote_everywhere(NAME, ["Ada", "Bo", "Cal", "Eli"])
+    closed = officer.type("election", "close", NAME, "--yes")
+    assert f"{SOUTH}: fewer than 3 ballots are cast" in closed
+    opened = officer.type("election", "open", NAME, "--yes", *WORDS)
+    assert f"{SOUTH}: Fewer than 3 ballots were cast" in opened
+
+    follow(officer, opened, "mail results", "--yes")
+    mail = last_text(server, "Eli")
+    assert "Nia is elected" in mail
+    assert "Votes withheld: 1. They are too few to keep them secret" in mail
+    assert "weight" not in mail
+    assert "Deleted the key" in follow(officer, opened, "election confirm", "--yes")

@@ -469,6 +469,20 @@ def _describe_doubts(words: CountWording) -> Iterator[str]:
     yield from _describe_absent_ballots(words)
 
 
+def _describe_withheld(words: CountWording) -> str:
+    gettext = words.gettext
+    if words.weighted:
+        sentence = gettext(
+            "Votes withheld: {}. Too few ballots have their weight to keep them secret, so they "
+            "stay unopened."
+        )
+    else:
+        sentence = gettext(
+            "Votes withheld: {}. They are too few to keep them secret, so they stay unopened."
+        )
+    return sentence.format(words.withheld())
+
+
 def _describe_absent_ballots(words: CountWording) -> Iterator[str]:
     """Yield the withheld, uncounted and missing ballots, and whether they matter."""
     result = words.result
@@ -476,10 +490,7 @@ def _describe_absent_ballots(words: CountWording) -> Iterator[str]:
     gettext = words.gettext
     has_withheld = result.withheld and result.decision != "no-quorum"
     if has_withheld:
-        yield gettext(
-            "Votes withheld: {}. Too few ballots have their weight to keep them secret, so they "
-            "stay unopened."
-        ).format(words.withheld())
+        yield _describe_withheld(words)
     has_uncounted = papers and not papers.is_confirmed
     if has_uncounted:
         yield from _describe_papers(

@@ -44,7 +44,7 @@ from quorate_office.sealed.key_sheet import write_sheet
 from quorate_office.sealed.restored import require_resumed
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_proto.signing.encoding import FieldReader, from_json
-from quorate_record.formats.definition import Definition, format_fingerprint
+from quorate_record.formats.definition import Definition, format_fingerprint, needs_weights
 from quorate_record.trustees.keystore import KeyFile
 
 ROLL_FROZEN_LATE = (
@@ -354,8 +354,12 @@ def _print_opening(
 
 def _uncounted_lines(opening: _Opening) -> Iterator[str]:
     if opening.withheld:
-        least = opening.election.definition.min_cast
-        yield f"Where fewer than {least} ballots have one weight, they are not counted."
+        definition = opening.election.definition
+        least = definition.min_cast
+        if needs_weights(definition.questions):
+            yield f"Where fewer than {least} ballots have one weight, they are not counted."
+        else:
+            yield f"Fewer than {least} ballots were cast, so they are not counted."
     if opening.undecided:
         lacking = "withheld ballots" if opening.withheld else "uncounted paper ballots"
         results = opening.publication.results if opening.publication else ()

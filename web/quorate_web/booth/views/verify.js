@@ -208,13 +208,19 @@ function resultSection({ assessments, castingVotes, definition, doubts, spelling
       make("p", {}, withName(({ name }) => _("{} withdrew, and is left out of the count.", name), () => question.choices[choice])),
     ),
     result.write_ins && writeInLines(question, result, { assessment, format, spellings: spellings[at] }),
-    votes > 0n && make("p", {}, live(() => _("Votes withheld: {}. Too few ballots have their weight to keep them secret, so they stay unopened.", share(unit, votes)))),
+    votes > 0n && make("p", {}, live(() => withheldSentence(question, share(unit, votes)))),
     doubts.papers.voters > 0n && make("p", {}, live(() => paperSentences(doubts, assessment).join(" "))),
     doubts.disputed.voters > 0n && make("p", {}, live(() => disputeSentence(assessment))),
     counts.length > 0 && ["irv", "meek", "scottish-stv"].includes(question.method) && hint("verify.first"),
     make("table", {}, Boolean(heads) && make("tr", {}, make("td"), measures.map((key) => make("th", { class: "figure", scope: "col" }, localized(key)))), rows),
     spellings[at].length > 0 && spellingTable(spellings[at], format),
   );
+}
+
+/** @param {{weighted?: boolean}} question @param {string} votes */
+function withheldSentence({ weighted }, votes) {
+  if (weighted === false) return _("Votes withheld: {}. They are too few to keep them secret, so they stay unopened.", votes);
+  return _("Votes withheld: {}. Too few ballots have their weight to keep them secret, so they stay unopened.", votes);
 }
 
 /** @param {Report["doubts"]} doubts @param {Report["assessments"][number]} assessment */
