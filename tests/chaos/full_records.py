@@ -80,6 +80,7 @@ class FullRun(Run):
     erased: int = 0  # voters whose election was deleted, and whose name was erased
     rekey_races: int = 0  # codes that an officer tried to replace while their holders voted
     decisions: int = 0  # of a board, each closed by its last ballot
+    sets: int = 0  # of elections, each voted in and counted
     store_calls: tuple[StoreCall, ...] = ()
     stores: Mapping[str, StoreFinal] = field(default_factory=dict[str, StoreFinal])  # by node
     statements: Mapping[str, bytes] = field(default_factory=dict[str, bytes])
@@ -96,6 +97,7 @@ class FullRun(Run):
             "erased": self.erased,
             "rekey_races": self.rekey_races,
             "decisions": self.decisions,
+            "sets": self.sets,
             "paper_races": sum(len(election.races) for election in self.paper),
             "store_commits": max((len(store.records) for store in self.stores.values()), default=0),
             "sealed": {

@@ -96,6 +96,7 @@ class FullRunner(Runner[Stage]):
             erased=len(self.workload.leavers.erased),
             rekey_races=self.workload.rekeying.races,
             decisions=self.workload.board.decisions,
+            sets=self.workload.districts.sets,
             store_calls=tuple(self.workload.store_calls),
             **self._last_answers,
         )

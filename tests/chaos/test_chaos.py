@@ -62,6 +62,7 @@ def test_every_promise_is_kept_under_chaos(tmp_path: Path, seconds: float, kinds
     assert not kinds or report["erased"] > 0, "nobody was erased"
     assert not kinds or report["rekey_races"] > 0, "no code was replaced during a vote"
     assert not kinds or report["decisions"] > 0, "no board has decided"
+    assert not kinds or report["sets"] > 0, "no set of elections was held"
     assert not kinds or report["paper_races"] > 0, "no mark has raced a ballot"
     assert not kinds or report["store_commits"] > 0, "no desk committed"
     assert report["faults"]["done"], "nothing was broken"

@@ -30,8 +30,12 @@ class Entries:
     def code(self, name: str, version: int = 1) -> str:
         return make_code(digest(self.id + f"{name} {version}".encode())[:16])
 
+    def login_code(self, name: str, version: int) -> str:
+        """Return the code from which the entry's keys derive."""
+        return self.code(name, version)
+
     def key(self, name: str, version: int = 1) -> VoterKey:
-        key = VoterKey.from_code(name, self.code(name, version), self.cluster)
+        key = VoterKey.from_code(name, self.login_code(name, version), self.cluster)
         return replace(key, electorate=self.id)
 
     def change(self, name: str, version: int = 1) -> Change:
