@@ -16,6 +16,7 @@ _STATES = (
     pb.ELECTION_STATE_ANNULLED,
 )
 """A set is in the first of these states that any of its parts is in."""
+_RUNNING = {pb.ELECTION_STATE_OPEN, pb.ELECTION_STATE_ANNOUNCED}
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,18 +71,21 @@ class SetBallots:
         name: the set's.
         title: the set's.
         ballots: in their order, without annulled ones.
+        annulled: the title and the reason of each annulled one.
     """
 
     name: str
     title: str
     ballots: Sequence[MyElection]
+    annulled: Sequence[pb.AnnulledBallot] = ()
 
     @classmethod
     def of(cls, mine: MyElection) -> Self | None:
         """Return those of a listed election's set. None if it has no set, or none stands."""
         if not mine.set_ballots:
             return None
-        return cls(mine.election.part_of, mine.set_title, tuple(mine.set_ballots))
+        ballots = tuple(mine.set_ballots)
+        return cls(mine.election.part_of, mine.set_title, ballots, tuple(mine.set_annulled))
 
     def position(self, name: str) -> int:
         """Return which of the member's ballots this part is, from 1. An annulled one has 0."""
@@ -140,7 +144,9 @@ def merge_parts(name: str, terms: SetTerms, parts: Sequence[Election]) -> Electi
             getattr(whole, time_field).CopyFrom(getattr(leading, time_field))
     if leading.HasField("paper"):
         whole.paper.deadline.CopyFrom(leading.paper.deadline)
-        whole.paper.awaited = any(part.paper.awaited for part in parts)
+        whole.paper.awaited = leading.state not in _RUNNING and any(
+            part.paper.awaited for part in parts
+        )
     if leading.HasField("restore"):
         whole.restore.CopyFrom(leading.restore)
     if all(part.HasField("delete_time") for part in parts):

@@ -9,10 +9,11 @@ Rule 2. All parts end together, and are deleted together. Anything else may conc
 """
 
 import shlex
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from hashlib import sha256
+from typing import Literal, NamedTuple, TypeVar
 
-from quorate_client import ActionOutcome, ActionResult, Client, ElectionSet, NotFound
+from quorate_client import ActionOutcome, ActionResult, Client, ElectionSet, ElectionState, NotFound
 from quorate_client.election_sets import merge_parts
 from quorate_common.messages import Message
 from quorate_office.refusal import Refused
@@ -20,6 +21,18 @@ from quorate_proto.signing.actions import ID_BYTES
 from quorate_proto.signing.electorate import OWN_KEYS
 from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.roll_pb2 import Voter
+
+Step = Literal["extend", "close", "count", "confirm", "delete"]
+T = TypeVar("T")
+_RUNNING = {ElectionState.ANNOUNCED, ElectionState.OPEN}
+
+
+class HalfDone(NamedTuple):
+    """A step that has reached only `done` of the `total` parts that it is for."""
+
+    step: Step
+    done: int
+    total: int
 
 
 def find_set(client: Client, name: str) -> ElectionSet | None:
@@ -107,6 +120,19 @@ def require_announced(election_set: ElectionSet) -> None:
     )
     message = Message(text, code="set-interrupted", name=name, missing=missing, total=total)
     raise Refused("NOT_ANNOUNCED", message)
+
+
+def count_done(step: Step, parts: Sequence[T], is_done: Callable[[T], bool]) -> HalfDone | None:
+    """Return how far a step has come, unless it is done for all parts or for none."""
+    done = sum(map(is_done, parts))
+    return HalfDone(step, done, len(parts)) if 0 < done < len(parts) else None
+
+
+def half_done_while_running(standing: Sequence[Election]) -> HalfDone | None:
+    """Return the close or the extension that has reached only some of a set's standing parts."""
+    ends_us = [part.end_time.ToMicroseconds() for part in standing if part.state in _RUNNING]
+    closing = count_done("close", standing, lambda part: part.state not in _RUNNING)
+    return closing or count_done("extend", ends_us, lambda end_us: end_us == max(ends_us))
 
 
 def about_part(part_name: str, message: str) -> Message:

@@ -213,6 +213,22 @@ def test_annulled_ballot_leads_on_to_the_other_and_is_then_left_out(congress, ph
     later = phone(congress.link("Gus"))
     sees(later, "Who shall be the South's delegate?")
     expect(later.locator(".step")).to_have_count(0)
+    sees(later, f"“{congress.common}” is annulled.")
+
+
+@extended
+@both_kinds
+def test_link_says_why_only_the_members_own_district_is_annulled(congress, phone, kind):
+    north = congress.north
+    congress.do(congress.union.vote, congress.common, "Ada")
+    congress.annul(north)  # a plain one has no ballot, so it is removed
+    note = f"“{north}” is annulled. An election officer gave this reason: A name was missing."
+    sees(phone(congress.link("Ada")), note, f"{label(kind)} annulled after voting")
+    sees(phone(congress.link("Bo")), note, f"{label(kind)} annulled before voting")
+
+    other = phone(congress.link("Gus"))
+    sees(other, "Ballot 1 of 2")
+    expect(other.get_by_text("is annulled")).to_have_count(0)
 
 
 @extended

@@ -187,6 +187,7 @@ def test_each_groups_ballot_can_be_previewed_before_and_after_opening(officer, n
     draft_url = officer.url
     preview = officer.follow("Ballot 2: South")
     assert ("Sal" in preview, "Nia" in preview, "Ann" in preview) == (True, False, False)
+    assert "Not secret" in preview
 
     officer.open(draft_url)
     officer.press("Open the election", SURE)
@@ -194,6 +195,14 @@ def test_each_groups_ballot_can_be_previewed_before_and_after_opening(officer, n
     eventually(lambda: "See the ballots" in show(officer, short_name), "it is open")
     officer.follow("See the ballots")
     assert "Nia" in officer.follow("Ballot 2: North")
+
+
+@extended
+def test_preview_of_a_secret_ballot_does_not_deny_its_secrecy(officer, name):
+    write_ballots(officer, name, "officer")
+    preview = officer.follow("Ballot 2: South")
+    assert "Sal" in preview
+    assert "Not secret" not in preview
 
 
 @extended
@@ -339,7 +348,7 @@ def test_member_in_the_wrong_district_is_admitted_to_the_right_one(
     show(officer, "Ada", "/voter")
     text = officer.press("Save changes", {"group": "South"})
     assert f"1 member lacks a ballot in {name}" in text
-    assert "blocks it, unless it is already cast" in text
+    assert "You can block it, unless it is already cast" in text
     assert fate in officer.press("Add and invite")
     union.vote(south, "Ada")
 
@@ -348,6 +357,8 @@ def test_member_in_the_wrong_district_is_admitted_to_the_right_one(
 def test_latecomer_gets_all_ballots_of_their_district(union, officer, name):
     union.announce(name)
     show(officer, name)
+    refusal = officer.press("Add and invite", {"display_name": "Ivy"})
+    assert "Choose their group: North, South" in refusal
     text = officer.press("Add and invite", {"display_name": "Ivy", "group": "South"})
     assert "Common questions Has not voted South Has not voted" in text
     members.remove_member(union.client, "Ivy")

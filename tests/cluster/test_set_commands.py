@@ -4,6 +4,7 @@ import csv
 import json
 import re
 import shlex
+from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
@@ -13,9 +14,11 @@ from quorate_client import Client, NotDone
 from quorate_office.mail import entries
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
+from quorate_office.sealed import actions
 from support.clubs.districts import KINDS, MEMBERS, PASSPHRASE, USUAL, Union, part_names
 from support.clubs.electorates import HELD, PLAIN
 from support.nodes.cluster import LocalCluster
+from support.pages.scriptless_officer import officer_at_desk
 from support.processes.cli_user import Desk
 from support.services.mail_server import MailServer, text_of
 
@@ -248,3 +251,35 @@ def test_district_with_too_few_ballots_holds_up_no_other(union, officer, server)
     assert "Votes withheld: 1. They are too few to keep them secret" in mail
     assert "weight" not in mail
     assert "Deleted the key" in follow(officer, opened, "election confirm", "--yes")
+
+
+@both_kinds
+def test_half_done_extension_and_close_are_shown_with_their_command(union, officer, kind):
+    union.announce(NAME, kind)
+    view = ("election", "show" if kind == PLAIN else "status", NAME)
+    later = datetime(2040, 3, 20, 12, 0, 30, tzinfo=UTC)
+    if kind == PLAIN:
+        union.client.extend_as_officer(NORTH, end_time=later)
+    else:
+        election_hash = union.client.get_election(NORTH).sealed
+        union.client.submit_action_once(*actions.extension(election_hash, later))
+    output = officer.type(*view)
+    assert "the end has moved for only 1 of 3 ballots" in output
+    follow(officer, output, "election extend")
+
+    union.client.close_election(COMMON)
+    output = officer.type(*view)
+    assert "voting has ended for only 1 of 3 ballots" in output
+    follow(officer, output, "election close", "--yes")
+    assert "only 1 of 3" not in officer.type(*view)
+
+
+@both_kinds
+def test_page_of_the_set_asks_to_tell_an_annulled_district(union, officer, kind):
+    union.announce(NAME, kind)
+    officer.type("mail", "invite", NAME, "--yes")
+    officer.type("election", "annul", NORTH, "--reason", "A name was missing.", "--yes")
+    with officer_at_desk(Path.cwd()) as at_desk:
+        assert "4 invited members have not been told" in at_desk.open(f"/election?name={NAME}")
+        officer.type("mail", "cancellation", NORTH, "--yes")
+        assert "not been told" not in at_desk.open(f"/election?name={NAME}")

@@ -176,6 +176,8 @@ def test_old_code_points_to_the_new_one_which_passes_over_an_annulled_ballot(uni
 
     manage.annul(union.client, union.folder, north, "A name was missing.")
     assert ALL_CAST in quorate("vote", name, *as_member(union, name, "Di", q1="Ann", q2="Nia"))
+    checked = quorate("vote", name, "--check", "--code-from", "code.txt")
+    assert f"{north}: annulled: A name was missing." in checked
     assert cast_counts(union, name)[0] == 2
 
 

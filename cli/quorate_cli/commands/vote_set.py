@@ -103,7 +103,10 @@ class SetVoter:
                 check = self._command(name, "--check", "--number", str(numbers[name]))
                 lines.append(f"  after the end, the record proves that: {check}")
         document = {"election": self.name, "ballots": documents}
-        console.print_result(document, *lines, as_json=self.settings.json)
+        console.print_result(document, *lines, *self._annulled_lines(), as_json=self.settings.json)
+
+    def _annulled_lines(self) -> list[str]:
+        return [f"{ballot.title}: annulled: {ballot.reason}" for ballot in self.my_ballots.annulled]
 
     def _label(self, ballot: MyElection) -> str:
         position = self.my_ballots.position(ballot.election.name)
@@ -123,6 +126,7 @@ class SetVoter:
     ) -> None:
         """Cast the ballot that `name` means, or all that are due if it means the set."""
         self._check_fingerprint(name, fingerprint)
+        console.print_note(*self._annulled_lines())
         is_whole = name in {None, self.name}
         sources = self._choose(source) if is_whole else {self._own(name or ""): source}
         done = {ballot.election.name for ballot in self.my_ballots.ballots if ballot.voted}

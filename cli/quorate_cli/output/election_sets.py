@@ -4,8 +4,9 @@ from collections.abc import Iterator
 
 from quorate_cli.output import console, elections
 from quorate_cli.output.console import command_line, with_names
-from quorate_cli.output.times import format_time
+from quorate_cli.output.times import format_iso, format_time
 from quorate_client import ElectionSet
+from quorate_office.election_sets import HalfDone, half_done_while_running
 from quorate_proto.v1.election_pb2 import Election
 from quorate_record.formats.definition import format_fingerprint
 
@@ -35,10 +36,24 @@ def set_rows(election_set: ElectionSet) -> Iterator[tuple[str, str]]:
     if election_set.unannounced:
         yield "state", "its announcement was interrupted"
         yield "next", command_line("quorate", "election", "announce", *with_names([], whole.name))
+    elif half_done := half_done_while_running(election_set.standing):
+        yield from _half_done_rows(election_set, half_done)
     else:
         yield "state", elections.state_of(whole)
     if election_set.parts:
         yield "end", format_time(elections.end_of(whole))
+
+
+def _half_done_rows(election_set: ElectionSet, half_done: HalfDone) -> Iterator[tuple[str, str]]:
+    options = list[str]()
+    if half_done.step == "extend":
+        change = "the end has moved"
+        options = ["--end", format_iso(max(map(elections.end_of, election_set.standing)))]
+    else:
+        change = "voting has ended"
+    yield "state", f"{change} for only {half_done.done} of {half_done.total} ballots"
+    words = with_names(options, election_set.name)
+    yield "next", command_line("quorate", "election", half_done.step, *words)
 
 
 def print_parts(election_set: ElectionSet) -> None:

@@ -290,6 +290,8 @@ class VotersElection(NamedTuple):
     set_title: str = ""
     set_ballots: Sequence["VotersElection"] = ()
     """The voter's parts of this election's set, as election.proto describes them."""
+    set_annulled: Sequence[tuple[str, str]] = ()
+    """The title and the reason of each of those parts that is annulled."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -431,25 +433,29 @@ def list_mine(state: Elections, bearer: Bearer, after: str, size: int) -> Page[V
             has_common_weight=_has_common_weight(state, view, election, entry or voter),
         )
         if (election_set := state.sets.of_electorate(election.electorate_id)) is not None:
-            ballots = () if entry is None else _set_ballots(state, election_set, entry)
-            title = election_set.terms.title
-            my_election = my_election._replace(set_title=title, set_ballots=ballots)
+            my_election = my_election._replace(set_title=election_set.terms.title)
+            if entry is not None:
+                my_election = _with_set_ballots(state, my_election, election_set, entry)
         my_elections.append(my_election)
     return Page(my_elections, page.next_after)
 
 
-def _set_ballots(
-    state: Elections, election_set: ElectionSet, login_entry: Voter
-) -> list[VotersElection]:
-    """Return the ballots of the member who has logged in with this entry of one part."""
+def _with_set_ballots(
+    state: Elections, listed: VotersElection, election_set: ElectionSet, login_entry: Voter
+) -> VotersElection:
+    """Add the ballots of the member who has logged in with this entry of one part."""
     ballots = list[VotersElection]()
+    annulled = _removed_ballots(state, election_set, login_entry)
     for election in announced_parts(state, election_set):
         entry = state.roll_of(election.electorate_id).roll.get(login_entry.name)
         if entry is None:
             continue
-        view = view_of(state, election)
         is_blocked = not entry.code_lookup and entry.group != OWN_KEYS
-        if is_blocked or view.annulled_because:
+        if is_blocked:
+            continue
+        view = view_of(state, election)
+        if view.annulled_because:
+            annulled.append((view.box.terms().title, view.annulled_because))
             continue
         on_paper = entry.number in election.marks
         ballot = VotersElection(
@@ -462,7 +468,19 @@ def _set_ballots(
             on_paper=on_paper,
         )
         ballots.append(ballot)
-    return ballots
+    return listed._replace(set_ballots=ballots, set_annulled=annulled)
+
+
+def _removed_ballots(
+    state: Elections, election_set: ElectionSet, login_entry: Voter
+) -> list[tuple[str, str]]:
+    """Return the title and reason of each of a member's parts that was annulled without ballots."""
+    removed = list[tuple[str, str]]()
+    for part in election_set.terms.parts:
+        removal = state.removals.get(part.name)
+        if removal is not None and removal.has_code(login_entry.code_lookup):
+            removed.append((removal.title, removal.reason))
+    return removed
 
 
 def _has_common_weight(

@@ -192,6 +192,9 @@ def _my_election_message(listed: VotersElection) -> pb.MyElection:
         has_common_weight=listed.has_common_weight,
         set_title=listed.set_title,
         set_ballots=[_my_election_message(ballot) for ballot in listed.set_ballots],
+        set_annulled=[
+            pb.AnnulledBallot(title=title, reason=reason) for title, reason in listed.set_annulled
+        ],
     )
     if (entry := listed.entry) is not None:
         message.number = entry.number

@@ -1,28 +1,20 @@
 """An announced set's state, and the actions that it allows. Both follow from its parts."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from datetime import UTC, datetime
-from typing import Literal, NamedTuple, TypeVar
+from typing import TypeVar
 
 from quorate_client import ElectionDetails, ElectionSet, SealedStage
+from quorate_office.election_sets import HalfDone, count_done, half_done_while_running
 from quorate_office.elections.set_drafts import join_definitions
 from quorate_office.elections.state import AnnouncedElection
 from quorate_proto.v1.election_pb2 import Election, Turnout
 
 Part = TypeVar("Part", bound=AnnouncedElection)
-Step = Literal["extend", "close", "count", "confirm", "delete"]
 
 WHOLE_ACTIONS = frozenset({"extend", "close", "publish", "delete"})
 """The actions that officers take for all parts at once."""
 _STATES = ("OPEN", "ANNOUNCED", "CLOSED", "COUNTING", "PUBLISHED", "ANNULLED")
-
-
-class HalfDone(NamedTuple):
-    """A step that has reached only `done` of the `total` parts that it is for."""
-
-    step: Step
-    done: int
-    total: int
 
 
 def standing(parts: Sequence[Part]) -> list[Part]:
@@ -69,30 +61,22 @@ def _end_of(part: AnnouncedElection) -> datetime:
 def half_done(parts: Sequence[AnnouncedElection]) -> HalfDone | None:
     """Return the step that was interrupted, or was taken for some parts alone."""
     live_parts = standing(parts)
-    running = [part for part in live_parts if part.is_running]
-    if running:
-        end = latest_end(running)
-        closing = _count("close", live_parts, lambda part: not part.is_running)
-        return closing or _count("extend", running, lambda part: _end_of(part) == end)
+    if any(part.is_running for part in live_parts):
+        return half_done_while_running([part.details.election for part in live_parts])
 
     # Without a key or an officer's word, each part gets its result by itself.
     waits_for_officer = any(part.needs_key or "publish" in part.allowed for part in live_parts)
-    counting = _count("count", live_parts, lambda part: part.state == "PUBLISHED")
+    counting = count_done("count", live_parts, lambda part: part.state == "PUBLISHED")
     if counting and waits_for_officer:
         return counting
-    confirming = _count("confirm", live_parts, lambda part: part.stage == SealedStage.FINAL.name)
+    confirming = count_done(
+        "confirm", live_parts, lambda part: part.stage == SealedStage.FINAL.name
+    )
     if confirming:
         return confirming
     if "delete" in allowed_actions(parts):
-        return _count("delete", live_parts, lambda part: part.is_deleted)
+        return count_done("delete", live_parts, lambda part: part.is_deleted)
     return None
-
-
-def _count(
-    step: Step, parts: Sequence[AnnouncedElection], is_done: Callable[[AnnouncedElection], bool]
-) -> HalfDone | None:
-    done = sum(map(is_done, parts))
-    return HalfDone(step, done, len(parts)) if 0 < done < len(parts) else None
 
 
 def whole_details(election_set: ElectionSet, parts: Sequence[AnnouncedElection]) -> ElectionDetails:

@@ -1331,6 +1331,7 @@ class MyElection(_message.Message):
     HAS_COMMON_WEIGHT_FIELD_NUMBER: _builtins.int
     SET_TITLE_FIELD_NUMBER: _builtins.int
     SET_BALLOTS_FIELD_NUMBER: _builtins.int
+    SET_ANNULLED_FIELD_NUMBER: _builtins.int
     voted: _builtins.bool
     excluded: _builtins.bool
     """The election refuses the voter's ballot despite their group: they are not in its electorate, or were not on the
@@ -1358,6 +1359,10 @@ class MyElection(_message.Message):
         entries. Here `voted` and `on_paper` also hold where the voter has another code.
         """
 
+    @_builtins.property
+    def set_annulled(self) -> _containers.RepeatedCompositeFieldContainer[Global___AnnulledBallot]:
+        """the voter's annulled parts, which `set_ballots` leaves out"""
+
     def __init__(
         self,
         *,
@@ -1373,14 +1378,37 @@ class MyElection(_message.Message):
         has_common_weight: _builtins.bool = ...,
         set_title: _builtins.str = ...,
         set_ballots: _abc.Iterable[Global___MyElection] | None = ...,
+        set_annulled: _abc.Iterable[Global___AnnulledBallot] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["election", b"election"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["ballot_key", b"ballot_key", "election", b"election", "excluded", b"excluded", "has_common_weight", b"has_common_weight", "needs_other_code", b"needs_other_code", "number", b"number", "on_paper", b"on_paper", "read_token", b"read_token", "set_ballots", b"set_ballots", "set_title", b"set_title", "voted", b"voted", "weight", b"weight"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["ballot_key", b"ballot_key", "election", b"election", "excluded", b"excluded", "has_common_weight", b"has_common_weight", "needs_other_code", b"needs_other_code", "number", b"number", "on_paper", b"on_paper", "read_token", b"read_token", "set_annulled", b"set_annulled", "set_ballots", b"set_ballots", "set_title", b"set_title", "voted", b"voted", "weight", b"weight"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___MyElection: _TypeAlias = MyElection  # noqa: Y015
+
+@_typing.final
+class AnnulledBallot(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    TITLE_FIELD_NUMBER: _builtins.int
+    REASON_FIELD_NUMBER: _builtins.int
+    title: _builtins.str
+    reason: _builtins.str
+    def __init__(
+        self,
+        *,
+        title: _builtins.str = ...,
+        reason: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["reason", b"reason", "title", b"title"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___AnnulledBallot: _TypeAlias = AnnulledBallot  # noqa: Y015
 
 @_typing.final
 class GetResultsRequest(_message.Message):

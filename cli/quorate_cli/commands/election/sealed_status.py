@@ -25,7 +25,7 @@ from quorate_client import (
     SealedStage,
 )
 from quorate_client.validation import from_microseconds
-from quorate_office.election_sets import find_whole
+from quorate_office.election_sets import find_whole, half_done_while_running
 from quorate_office.elections.set_drafts import find_begun, is_set_file
 from quorate_office.refusal import describe_awaited_paper
 from quorate_office.results import find_publication
@@ -198,7 +198,8 @@ def _show_set(settings: Settings, client: Client, election_set: ElectionSet) -> 
         console.print_json(document)
         return
     rows = list(election_sets.set_rows(election_set))
-    if behind and not election_set.unannounced and not behind[0].is_deleted:
+    is_interrupted = election_set.unannounced or half_done_while_running(election_set.standing)
+    if behind and not is_interrupted and not behind[0].is_deleted:
         sealed, part = behind
         unreviewed = [own.name for other, own in parts if _awaits_review(client, own.name, other)]
         awaits_review = sealed.stage == SealedStage.PROVISIONAL and bool(unreviewed)

@@ -31,7 +31,8 @@ import { postForm, startPlainLogin, withFailover } from "./http.js";
  * @typedef {{e: string, excluded?: boolean, name: string, title: string, voted: boolean, read_token?: string,
  *   signed?: {announcement: string, definition: string},
  *   needs_other_code?: boolean, on_paper?: boolean, entry?: {key: string, number: number, weight: number} | null,
- *   set?: {title: string, ballots: SetBallot[]}, login?: {code: string, keys: Voter["keys"]}}} Listed
+ *   set?: {title: string, ballots: SetBallot[], annulled: {title: string, reason: string}[]},
+ *   login?: {code: string, keys: Voter["keys"]}}} Listed
  */
 
 /**

@@ -13,7 +13,7 @@ import { showStep, warnOnLeave } from "../ui/navigation.js";
 import { caveats, comparison, headingOf, riskNotice, weightNotice } from "../ui/notices.js";
 import { backupOptions } from "./restore.js";
 import { showReview } from "./review.js";
-import { earlierBallotsHint, positionLabel, setFingerprint, wayOnIfAnnulled } from "./set.js";
+import { annulledNotes, earlierBallotsHint, positionLabel, setFingerprint, wayOnIfAnnulled } from "./set.js";
 
 /**
  * Show the ballot form.
@@ -76,6 +76,7 @@ export function showBallot(visit, orders) {
     riskNotice(definition, [weight]),
     caveats(definition, comparison(definition, voter, setFingerprint()), backupOptions("fill.begun", visit)),
     deadline.officersNotices(),
+    annulledNotes(),
     definition.description && prose(definition.description),
     form,
   );

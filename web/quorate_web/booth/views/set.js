@@ -4,7 +4,7 @@
 import { readLink } from "../api/election.js";
 import { button, paragraph, runBusy, successBox } from "../ui/components.js";
 import { make, verbatim } from "../ui/dom.js";
-import { _, live, localized } from "../ui/i18n.js";
+import { _, live, localized, withName } from "../ui/i18n.js";
 import { showFinalStep } from "../ui/navigation.js";
 import { ballotHelp, newLink } from "../ui/notices.js";
 import { isVoteHidden } from "../ui/session.js";
@@ -51,6 +51,14 @@ export function positionLabel(definition) {
   const ballot = mine?.find(definition);
   if (!mine || !ballot) return null;
   return make("p", { class: "step" }, live(() => _("Ballot %(number)s of %(total)s", mine.position(ballot))));
+}
+
+/** Return why the member has fewer ballots than they were invited to. */
+export function annulledNotes() {
+  return (visit?.mine.annulled ?? []).map(({ title, reason }) => {
+    const annulled = withName(({ name }) => _("“%(title)s” is annulled.", { title: name }), () => title);
+    return make("p", { class: "note" }, annulled, " ", localized("cast.because", { reason }));
+  });
 }
 
 /** Return whom to tell if the voter has not cast the ballots that they are spared. */
@@ -142,7 +150,7 @@ export function showOverview(more) {
   else if (mine.left.length) heading = [make("h1", {}, live(() => _("You still have a ballot to cast"))), verbatim("p", mine.title, { class: "lead" })];
   const isOver = !mine.ballots.some((ballot) => ballot.is_open);
   const result = isOver && make("p", {}, make("a", { class: "button", href: setResultAddress() ?? "" }, localized("watch.result")));
-  showFinalStep(heading, wayOn(), result, make("ul", { class: "cards" }, cards), more);
+  showFinalStep(heading, wayOn(), result, make("ul", { class: "cards" }, cards), annulledNotes(), more);
 }
 
 /** @param {SetBallot} ballot */

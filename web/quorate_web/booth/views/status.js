@@ -20,7 +20,7 @@ import { ballotHelp, headingOf, paperHelp } from "../ui/notices.js";
 import { isVoteHidden } from "../ui/session.js";
 import { showDeleted } from "./deleted.js";
 import { nextLinks } from "./next.js";
-import { castBox, finishedTitle, hasBallotsLeft, numberForFile, overviewButton, setResultAddress, wayOn } from "./set.js";
+import { annulledNotes, castBox, finishedTitle, hasBallotsLeft, numberForFile, overviewButton, setResultAddress, wayOn } from "./set.js";
 import { isInCount, mayBeMisread, renderDecisions, renderVerdict } from "./verdict.js";
 
 const POLL_MS = 20_000; // and up to as much again, so that not all pages ask at once
@@ -68,6 +68,7 @@ export function showStatus(subject, { isFresh = false, notice, extras = [] } = {
     heading,
     verbatim("p", (isFresh && finishedTitle()) || headingOf(definition), { class: "lead" }),
     notice,
+    !isFresh && annulledNotes(),
     hasVoted && [paragraph("voted.elsewhere"), ballotHelp()],
     monitor.summary,
     monitor.resultLink,

@@ -28,8 +28,8 @@ export async function myBallotsOf({ elections, found: { set }, letter: { printed
   const isOnLetter = !printed || equal(hash.subarray(0, printed.length), printed);
   const areAllCovered = elections.every(({ e }) => set.hashes.includes(e));
   if (!isWellFormed || !isOnLetter || !areAllCovered) throw new VoterError("election-other");
-  const { title = "", ballots = [] } = elections[0].set ?? {};
-  return new MyBallots(set.name, title, formatFingerprint(hash), ballots);
+  const { title = "", ballots = [], annulled = [] } = elections[0].set ?? {};
+  return new MyBallots(set.name, title, formatFingerprint(hash), ballots, annulled);
 }
 
 export class MyBallots {
@@ -38,12 +38,14 @@ export class MyBallots {
    * @param {string} title
    * @param {string} printed the fingerprint, as on the letter
    * @param {SetBallot[]} ballots in their order, without annulled ones
+   * @param {{title: string, reason: string}[]} annulled
    */
-  constructor(name, title, printed, ballots) {
+  constructor(name, title, printed, ballots, annulled) {
     this.name = name;
     this.title = title;
     this.printed = printed;
     this.ballots = ballots;
+    this.annulled = annulled;
   }
 
   /** @param {{e: Uint8Array}} definition */

@@ -55,7 +55,7 @@ from quorate_web.desk.elections.status import ElectionStatus, read_status
 from quorate_web.desk.elections.turnout_chart import TurnoutChart, turnout_chart
 from quorate_web.desk.fields import FieldError, format_timestamp
 from quorate_web.desk.hosting.before_opening import Card, check_before_opening
-from quorate_web.desk.mail.mail_state import site_for, untold_annulment
+from quorate_web.desk.mail.mail_state import site_for, untold_annulment, untold_removal
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.desk.sign_in.offer import PublicLink, Waiting, count_attempts, public_link
 from quorate_web.server.form import FormFields
@@ -159,8 +159,8 @@ class ElectionPage(Page):
     trustee_page_hash: Callable[[], str]
     is_stuck: bool
 
-    untold: Untold | None
-    """The invited members who do not know that it is annulled."""
+    untold: Sequence[Untold]
+    """The invited members who do not know that it is annulled, or one of its parts."""
 
     # After the count
     outcomes: Sequence[Section]
@@ -268,7 +268,7 @@ async def _show(
         has_mail_account=ctx.desk.organisation.mail.is_set_up,
         trustee_page_hash=trustee_page_hash,
         is_stuck=is_stuck,
-        untold=await untold_annulment(ctx, election),
+        untold=await _untold_annulments(ctx, status, election_set),
         outcomes=sections(publication, ctx.gettext) if publication else [],
         remarks=remarks_for(ctx, publication) if publication else [],
         named_votes=await read_named_votes(ctx, publication, ctx.gettext),
@@ -293,6 +293,18 @@ async def _show_interrupted(
         filled=ctx.filled,
     )
     return ctx.render_page(page, 200 if error is None else 422)
+
+
+async def _untold_annulments(
+    ctx: DeskContext, status: ElectionStatus, election_set: ElectionSet | None
+) -> list[Untold]:
+    untold = [await untold_annulment(ctx, status.details.election)]
+    if election_set is not None and status.parts and not ctx.is_refresh:
+        untold += [await untold_annulment(ctx, part) for part in election_set.parts]
+        untold += [
+            await untold_removal(ctx, name) for name in set_state.removed_parts(election_set)
+        ]
+    return [members for members in untold if members is not None]
 
 
 def _has_untold_change(status: ElectionStatus, election_set: ElectionSet | None) -> bool:

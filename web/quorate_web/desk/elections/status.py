@@ -19,7 +19,7 @@ from quorate_common.sample_members import is_practice
 from quorate_counting.publishing.corrections import swayed_by_disputes
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.questions import Question
-from quorate_office.election_sets import is_part, require_announced
+from quorate_office.election_sets import HalfDone, is_part, require_announced
 from quorate_office.elections import set_state
 from quorate_office.elections.runoff import needs_runoff
 from quorate_office.elections.state import AnnouncedElection
@@ -225,7 +225,7 @@ class SetStatus(ElectionStatus):
         return set_state.allowed_actions(self.parts)
 
     @property
-    def half_done(self) -> set_state.HalfDone | None:
+    def half_done(self) -> HalfDone | None:
         """The step that has reached only some parts."""
         return set_state.half_done(self.parts)
 

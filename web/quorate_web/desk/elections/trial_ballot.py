@@ -9,6 +9,7 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
+from typing import NamedTuple
 from urllib.parse import urlencode
 
 from starlette.responses import Response
@@ -45,6 +46,14 @@ from quorate_web.server.i18n import lazy
 from quorate_web.server.page import Page
 
 
+class _Ballot(NamedTuple):
+    """What is previewed, and the address of its desk page."""
+
+    definition: Definition
+    desk_url: str
+    is_sealed: bool
+
+
 @dataclass(frozen=True)
 class TrialElection:
     """The parts of an election's details that the ballot reads. A draft has no others."""
@@ -67,6 +76,7 @@ class TrialBallotPage(Page):
     errors: Sequence[AnswerError]
     has_rare_weight: bool
     """Whether any member's ballot warns of their weight."""
+    is_sealed: bool
     preview: str
     """The address of the desk page to go back to. It also marks the ballot as a preview."""
     voted: bool = False
@@ -130,7 +140,7 @@ async def _choice_of_ballots(ctx: DeskContext, name: str) -> SetBallotsPage | No
 async def review(ctx: DeskContext) -> Response:
     """Show the answers for review, or the ballot again with its errors."""
     name = ctx.form.value("election")
-    definition, desk_url = await _find_definition(ctx, name)
+    definition, desk_url, _ = await _find_ballot(ctx, name)
     answers, errors = read_ballot(definition.questions, ctx.filled)
     if errors:
         return await _show_ballot(ctx, name, errors)
@@ -151,7 +161,7 @@ async def cast(ctx: DeskContext) -> Response:
 
 
 async def _show_ballot(ctx: DeskContext, name: str, errors: Sequence[AnswerError] = ()) -> Response:
-    definition, desk_url = await _find_definition(ctx, name)
+    definition, desk_url, is_sealed = await _find_ballot(ctx, name)
     election = Election(name=name)
     election.end_time.FromMicroseconds(definition.ends_us)
     page = TrialBallotPage(
@@ -162,6 +172,7 @@ async def _show_ballot(ctx: DeskContext, name: str, errors: Sequence[AnswerError
         filled=ctx.filled,
         errors=errors,
         has_rare_weight=await _has_rare_weight(ctx, definition),
+        is_sealed=is_sealed,
         preview=desk_url,
     )
     return _render_as_for_voters(ctx, page, 422 if errors else 200)
@@ -185,33 +196,31 @@ def _render_as_for_voters(ctx: DeskContext, page: Page, status: int = 200) -> Re
     return ctx.render_without_desk_state(page, status)
 
 
-async def _find_definition(ctx: DeskContext, name: str) -> tuple[Definition, str]:
-    """Return the definition of a file, draft or election, and the address of its desk page.
-
-    Raises NotFound or LocalError.
-    """
+async def _find_ballot(ctx: DeskContext, name: str) -> _Ballot:
+    """Return the ballot of a file, draft or election. Raises NotFound or LocalError."""
     file = name.partition("/")[0]
     if file.endswith(FILE_SUFFIX):
-        return await _definition_in_file(ctx, file, name), _file_url(file)
+        return await _ballot_in_file(ctx, file, name)
     query = urlencode({"name": name})
     try:
         draft = await ctx.client.get_draft(name)
     except NotFound:
         details = await ctx.client.get_election_details(name)
-        return details.definition, f"/election?{query}"
-    return definition_of(draft), f"/draft?{query}"
+        return _Ballot(details.definition, f"/election?{query}", bool(details.election.sealed))
+    return _Ballot(definition_of(draft), f"/draft?{query}", is_sealed=False)
 
 
-async def _definition_in_file(ctx: DeskContext, file: str, source: str) -> Definition:
-    """Return a file's definition, or that of the part of its set that `source` names."""
+async def _ballot_in_file(ctx: DeskContext, file: str, source: str) -> _Ballot:
+    """Return a file's ballot, or that of the part of its set that `source` names."""
     _, written = load_setup(ctx.desk.folder, file)
     # No node has the attachments yet.
     await asyncio.to_thread(write_attachments, ctx.desk.folder, written.attachments)
+    is_sealed = written.sealed is not None
     if not written.is_set:
-        return written.definition
+        return _Ballot(written.definition, _file_url(file), is_sealed)
     for number, part in enumerate(named_parts(written, ctx.desk.organisation.language), 1):
         if source == part_source(file, number):
-            return part.definition
+            return _Ballot(part.definition, _file_url(file), is_sealed)
     raise NotFound(f"{file} has no such ballot")
 
 

@@ -257,7 +257,8 @@ def _election_json(mine: MyElection) -> dict[str, object]:
         }
     if election.part_of:
         ballots = [_set_ballot_json(ballot) for ballot in mine.set_ballots]
-        fields["set"] = {"title": mine.set_title, "ballots": ballots}
+        annulled = [{"title": part.title, "reason": part.reason} for part in mine.set_annulled]
+        fields["set"] = {"title": mine.set_title, "ballots": ballots, "annulled": annulled}
     return fields
 
 
