@@ -107,10 +107,27 @@ def join_parts(client: Client, elections: Iterable[Election]) -> list[Election]:
     return joined
 
 
+def interrupted_sets(
+    client: Client, elections: Iterable[Election], drafts: Iterable[str]
+) -> list[ElectionSet]:
+    """Return the sets that lack parts, among those of `elections` and those named in `drafts`."""
+    names = {election.part_of for election in elections if election.part_of}.union(drafts)
+    interrupted = list[ElectionSet]()
+    for name in sorted(names):
+        election_set = client.find_set(name)
+        if election_set is not None and election_set.unannounced:
+            interrupted.append(election_set)
+    return interrupted
+
+
 def require_announced(election_set: ElectionSet) -> None:
     """Raise Refused while an interrupted announcement has left some parts."""
-    if not election_set.unannounced:
-        return
+    if election_set.unannounced:
+        raise Refused("NOT_ANNOUNCED", describe_interrupted(election_set))
+
+
+def describe_interrupted(election_set: ElectionSet) -> Message:
+    """Return what an interrupted announcement has left, and how to finish it."""
     name = election_set.name
     missing = len(election_set.unannounced)
     total = len(election_set.terms.parts)
@@ -118,8 +135,7 @@ def require_announced(election_set: ElectionSet) -> None:
         f"the announcement of {name} was interrupted, and {missing} of its {total} ballots are "
         f"missing; finish it first: quorate election announce {shlex.quote(name)}"
     )
-    message = Message(text, code="set-interrupted", name=name, missing=missing, total=total)
-    raise Refused("NOT_ANNOUNCED", message)
+    return Message(text, code="set-interrupted", name=name, missing=missing, total=total)
 
 
 def count_done(step: Step, parts: Sequence[T], is_done: Callable[[T], bool]) -> HalfDone | None:

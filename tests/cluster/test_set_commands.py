@@ -11,6 +11,7 @@ import pytest
 
 from quorate_cli.main import main
 from quorate_client import Client, NotDone
+from quorate_office.checks.on_demand import check_folder
 from quorate_office.mail import entries
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
@@ -177,6 +178,11 @@ def test_interrupted_announcement_is_shown_and_finished_by_name(
 
     shown = officer.type("election", "show", NAME)
     assert re.search(r"not announced +Congress \(South\)", shown)
+    advice = "2 of its 3 ballots are missing; finish it first: quorate election announce Congress"
+    assert advice in officer.type("election", "list")
+    report = check_folder(Path(), lambda: Client(Path("cluster")))
+    assert [advice in problem for problem in report.problems] == [True]
+    assert report.repairable == []
     refused = officer.type("mail", "invite", NAME, "--yes", exit_code=REJECTED)
     assert server.mails == []
     assert "announced: Congress" in follow(officer, refused, "election announce", *WORDS)

@@ -22,6 +22,7 @@ from quorate_common.messages import Message, message_of
 from quorate_counting.definition import ELECTION_CODES
 from quorate_office import sharing
 from quorate_office.checks.store_losses import describe_losses
+from quorate_office.election_sets import describe_interrupted, interrupted_sets
 from quorate_office.mail.locking import sender_lock
 from quorate_office.mail.mailer import QUEUE_FOLDER
 from quorate_office.roll import intents
@@ -38,6 +39,7 @@ from quorate_office.roll.electorates.upkeep import (
     spent_electorates,
 )
 from quorate_office.roll.members import RollRefused
+from quorate_office.sealed.election_files import unannounced_files
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.store import salvage
 from quorate_office.store.database import STORE_FILE, Store
@@ -286,19 +288,22 @@ def _check_unannounced(
     report: FolderReport, client: Client, folder: Path, stored_names: Mapping[bytes, str]
 ) -> None:
     """Report the cluster's electorates that have no election yet, and hence no name."""
-    electorates = client.list_electorates()
-    if not electorates:
+    waiting = [electorate for electorate in client.list_electorates() if not electorate.name]
+    if not waiting:
         return
+    of_sets = _check_interrupted_sets(report, client, folder)
     in_preparation = {_setup_id(file) for file in folder.glob("*.toml")}
-    for electorate in electorates:
-        if electorate.name:
+    for electorate in waiting:
+        if electorate.id in of_sets:
             continue
         if name := stored_names.get(electorate.id):
             text = (
                 f"the announcement of {name} was interrupted, and has left a list of voters on "
                 "the servers"
             )
-            report.repairable.append(Message(text, code="check-unannounced", name=name))
+            message = Message(text, code="check-unannounced", name=name)
+            if message not in report.repairable:  # a set leaves several
+                report.repairable.append(message)
         elif electorate.id not in in_preparation:
             hex_id = electorate.id.hex()
             text = (
@@ -306,6 +311,16 @@ def _check_unannounced(
                 f"that was given up: quorate election thaw --id {hex_id}"
             )
             report.notes.append(Message(text, code="check-other-electorate", id=hex_id))
+
+
+def _check_interrupted_sets(report: FolderReport, client: Client, folder: Path) -> set[bytes]:
+    """Report the sets that lack parts, and return their electorates. No repair drops those."""
+    drafts = [written.name for written in unannounced_files(folder, ()).values() if written.is_set]
+    electorate_ids = set[bytes]()
+    for election_set in interrupted_sets(client, client.list_elections(), drafts):
+        report.problems.append(describe_interrupted(election_set))
+        electorate_ids.update(part.electorate_id for part in election_set.terms.parts)
+    return electorate_ids
 
 
 def _setup_id(file: Path) -> bytes | None:

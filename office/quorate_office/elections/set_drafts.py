@@ -4,7 +4,7 @@ It is a file in the officer's folder, whether or not its ballots are sealed. Eve
 LocalError, and what the client raises.
 """
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
@@ -36,7 +36,6 @@ from quorate_office.sealed.signers import receipt_key_warnings
 from quorate_proto.signing.confusables import MAX_NAME_BYTES
 from quorate_proto.signing.electorate import ID_BYTES
 from quorate_proto.signing.encoding import digest, from_json
-from quorate_proto.v1.election_pb2 import Election
 from quorate_record.anonymity import ordinary_weights_warning
 from quorate_record.crypto.trustee_keys import derive_keys
 from quorate_record.formats.definition import Definition as SealedDefinition
@@ -256,19 +255,6 @@ def _preview(part: WrittenElection, facts: ClusterFacts, voters: VoterCounts) ->
     placeholder = derive_keys(digest(b""), election_id).public("officer")
     with_voters = facts.with_voters(voters)
     return build_definition(part, election_id, {placeholder.name: placeholder}, with_voters)
-
-
-def interrupted_sets(
-    client: Client, elections: Iterable[Election], drafts: Iterable[str]
-) -> list[ElectionSet]:
-    """Return the sets that lack parts, among those of `elections` and those named in `drafts`."""
-    names = {election.part_of for election in elections if election.part_of}.union(drafts)
-    interrupted = list[ElectionSet]()
-    for name in sorted(names):
-        election_set = client.find_set(name)
-        if election_set is not None and election_set.unannounced:
-            interrupted.append(election_set)
-    return interrupted
 
 
 def was_interrupted(codes: CodeList, name: str) -> bool:

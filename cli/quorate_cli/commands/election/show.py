@@ -113,6 +113,8 @@ def list_(settings: Settings) -> None:
     """
     with settings.client() as client:
         listed = client.list_elections()
+        if any(election.part_of for election in listed):
+            _warn_of_interrupted_sets(client, listed)
     if settings.json:
         console.print_json([elections.summary_json(election) for election in listed])
         return
@@ -128,6 +130,16 @@ def list_(settings: Settings) -> None:
         for row, ballot_state in zip(rows, ballot_states, strict=True):
             row.append(ballot_state)
     console.print_table(heading, rows)
+
+
+def _warn_of_interrupted_sets(client: Client, listed: Sequence[Election]) -> None:
+    from quorate_office.election_sets import (  # noqa: PLC0415 - few clusters have sets
+        describe_interrupted,
+        interrupted_sets,
+    )
+
+    for election_set in interrupted_sets(client, listed, drafts=()):
+        console.warn(describe_interrupted(election_set))
 
 
 def _local_heading(times: Sequence[Sequence[str]]) -> Sequence[str]:

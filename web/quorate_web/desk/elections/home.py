@@ -23,10 +23,9 @@ from quorate_client import (
 )
 from quorate_common.data_format import DataFormat
 from quorate_office.checks.continuous.troubles import Kind, Trouble
-from quorate_office.election_sets import join_parts
+from quorate_office.election_sets import interrupted_sets, join_parts
 from quorate_office.elections import practice
 from quorate_office.elections.restores import open_restores
-from quorate_office.elections.set_drafts import interrupted_sets
 from quorate_office.mail.untold import Untold
 from quorate_office.organisation.settings import Organisation
 from quorate_office.register import new_year_offset_s
