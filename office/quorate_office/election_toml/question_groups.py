@@ -5,7 +5,7 @@ election's groups.
 """
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from difflib import get_close_matches
 from typing import NamedTuple, cast
 
@@ -82,7 +82,7 @@ def split_table(table: Table) -> list[PartTable]:
     settings = dict(table)
     if len(indexes_by_groups) > 1:
         _check_settings(table)
-        _check_limits(list(indexes_by_groups))
+        _check_limits(indexes_by_groups)
         settings["codes"] = ELECTION_CODES
     parts = list[PartTable]()
     for groups, indexes in indexes_by_groups.items():
@@ -146,8 +146,8 @@ def _check_settings(table: Table) -> None:
         raise ElectionFileError(("codes",), reason)
 
 
-def _check_limits(groups_of_parts: Sequence[Sequence[str]]) -> None:
-    count = len(groups_of_parts)
+def _check_limits(indexes_by_groups: Mapping[tuple[str, ...], Sequence[int]]) -> None:
+    count = len(indexes_by_groups)
     if count > MAX_PARTS:
         text = (
             f"the questions' groups make {count} different ballots, and {MAX_PARTS} are allowed; "
@@ -155,7 +155,7 @@ def _check_limits(groups_of_parts: Sequence[Sequence[str]]) -> None:
         )
         reason = Message(text, code="set-too-many-parts", count=count, most=MAX_PARTS)
         raise ElectionFileError(("questions",), reason)
-    ballots_by_group = Counter(group for groups in groups_of_parts for group in groups)
+    ballots_by_group = Counter(group for groups in indexes_by_groups for group in groups)
     [(group, count)] = ballots_by_group.most_common(1)
     if count > MAX_BALLOTS_PER_MEMBER:
         text = (
@@ -165,4 +165,5 @@ def _check_limits(groups_of_parts: Sequence[Sequence[str]]) -> None:
         reason = Message(
             text, code="set-too-many-ballots", group=group, count=count, most=MAX_BALLOTS_PER_MEMBER
         )
-        raise ElectionFileError(("questions",), reason)
+        last = max(indexes[0] for groups, indexes in indexes_by_groups.items() if group in groups)
+        raise ElectionFileError(("questions", last, "groups"), reason)

@@ -49,6 +49,13 @@ def test_group_that_may_not_vote_is_an_error_at_its_question():
     assert invalid.value.errors[0].field == "q1.groups"
 
 
+def test_fifth_ballot_of_a_member_is_an_error_at_its_question():
+    lists = (["North"], ["North", "South"], ["North", "East"], ["North", "West"], ["South"])
+    with pytest.raises(FormError) as invalid:
+        read_form(form_with([], *lists, groups=[*GROUPS, "West"]))
+    assert invalid.value.errors[0].field == "q4.groups"
+
+
 def test_fifty_districts_are_read():
     districts = [f"District {number}" for number in range(50)]
     written, _ = read_form(form_with(*([name] for name in districts), groups=districts))
