@@ -4,6 +4,7 @@ import logging
 import re
 import secrets
 from dataclasses import replace
+from datetime import timedelta
 from io import BytesIO
 
 import pytest
@@ -21,7 +22,7 @@ from quorate_office.folder_backup import backup_files
 from quorate_office.meetings import votes
 from quorate_office.meetings.codes import creating, follow_members
 from quorate_office.nomination_records import Records, Source, SourceKind, find_call, read_calls
-from quorate_office.nominations import answers, calls, filling
+from quorate_office.nominations import answers, ballots, calls, filling
 from quorate_office.roll.credentials import codes_in
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.languages import set_language
@@ -555,6 +556,58 @@ def test_a_moved_deadline_opens_the_call_again(called):
     called.show_list()
     called.officer.press("Save", {"deadline": in_days(3)})
     assert "Thank you" in called.phone(ANN).name(BEN)
+
+
+def announce_and_annul(club, name):
+    """Put Ann on the ballot, but not Ben, who accepts afterwards. Then annul the election."""
+    club.edit_draft(name, {"q1.choices": "Hal Hand\nIda Ink"})
+    stand(club, ANN, "Hers", portrait("red"))
+    club.fill()
+    stand(club, BEN, "His", portrait("blue"))
+    club.deliver()
+    club.officer.open(f"/draft?name={name}")
+    club.officer.press("Open the election", {"sure": "yes"})
+    assert "To use its nominations again" in club.officer.open(f"/election?name={name}")
+    club.officer.press("Annul election", {"reason": "Ben is missing.", "sure": "yes"})
+    club.mail_server.mails.clear()
+    club.deliver()
+
+
+@extended
+@pytest.mark.parametrize("suffix", ["", "again"])
+def test_a_new_draft_gets_the_nominations_of_an_annulled_election(called, name, suffix):
+    announce_and_annul(called, name)
+    assert "The election is annulled" in called.show_list()
+    assert BEN in called.officer.follow("Print the record")
+
+    called.save_draft(name + suffix)
+    called.officer.follow("Nominations")
+    if suffix:
+        called.officer.press("Use these nominations", times=2)
+    called.officer.press("Put on the ballot")
+    chair = called.questions(name + suffix)[0]
+    assert [details.statement for details in chair.details] == ["Hers", "His"]
+    assert all(called.client.get_attachment(details.photo) for details in chair.details)
+    called.deliver()
+    assert called.mail_server.mails == []
+
+
+@extended
+def test_nominations_of_an_annulled_election_go_if_no_draft_takes_them(called, name, monkeypatch):
+    announce_and_annul(called, name)
+    assert called.rows() > 0
+    monkeypatch.setattr(ballots, "KEPT_AFTER_REMOVAL", timedelta(0))
+    called.deliver()
+    assert called.rows() == 0
+
+
+@extended
+def test_a_draft_cannot_take_the_nominations_of_an_election_that_stands(called, name):
+    [call] = read_calls(called.folder)
+    called.save_draft(f"other{name}")
+    assert "Use these nominations" not in called.officer.follow("Nominations")
+    form = {"kind": "draft", "name": f"other{name}", "call": call.id}
+    assert called.ada.post("/nominations/take-over", data=form).status_code == 404
 
 
 @extended

@@ -79,7 +79,8 @@ class NominationJob:
                 live = follow_ballot(directory, call)
                 if live is None:
                     continue
-                if portal and self._can_send(mailer):
+                # A removed election has no news, so a plan would forget who has been told.
+                if portal and not live.ballot.is_removed and self._can_send(mailer):
                     self._send_due_mail(live, mailer, portal)
                 if live.ballot.is_settled:
                     self._rests[call] = now + REST_S

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, field, replace
+from datetime import UTC, timedelta
 from functools import partial
 from typing import cast
 
@@ -43,6 +44,8 @@ from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.store.released import Documents
 from quorate_office.store.schema.documents import ELECTION_FILES
 
+KEPT_AFTER_REMOVAL = timedelta(days=30)
+"""An election that is annulled before its first ballot is removed, and usually held again."""
 Changes = Mapping[str, Question]
 """The new version of some questions, by key."""
 Save = Callable[[Changes, Mapping[str, bytes]], None]
@@ -63,6 +66,8 @@ class Ballot:
         has_attachments: whether candidates can have photos and long statements.
         voting_us: the time by which nominations must be over for the vote's dates to hold, or 0.
         is_settled: the election is announced, or the meeting has ended.
+        is_annulled: the election is annulled, so another draft can take its nominations over.
+        is_removed: that was before its first ballot, so the cluster no longer has its questions.
         save: None while a draft cannot be changed.
     """
 
@@ -79,6 +84,8 @@ class Ballot:
     has_attachments: bool = True
     voting_us: int = 0
     is_settled: bool = False
+    is_annulled: bool = False
+    is_removed: bool = False
     save: Save | None = field(default=None, compare=False, repr=False)
 
     def may_nominate(self, member: Member, key: str) -> bool:
@@ -120,11 +127,30 @@ def _read_announced(
     try:
         election = election_or_set(client, name)
     except NotFound:
-        return None
+        return _read_removed(client, name)
     if election.HasField("delete_time"):
         return None
     written = set_draft or _read_election(client, name)
-    return replace(_of_draft(written, (), None), is_settled=True)
+    is_annulled = bool(election.annulled_because)
+    return replace(_of_draft(written, (), None), is_settled=True, is_annulled=is_annulled)
+
+
+def _read_removed(client: Client, name: str) -> Ballot | None:
+    """Return what is left of an election that was recently annulled before its first ballot."""
+    removal = client.get_removal(name)
+    if removal is None or removal.is_meeting:
+        return None
+    if client.cluster_clock() - removal.remove_time.ToDatetime(UTC) >= KEPT_AFTER_REMOVAL:
+        return None
+    return Ballot(
+        election=name,
+        title=removal.title,
+        questions={},
+        groups=(),
+        is_settled=True,
+        is_annulled=True,
+        is_removed=True,
+    )
 
 
 def _read_election(client: Client, name: str) -> WrittenElection:

@@ -2,6 +2,7 @@
 
 import secrets
 from collections.abc import Callable, Collection
+from contextlib import suppress
 from datetime import datetime, timedelta
 from functools import partial
 from typing import TypeVar
@@ -140,6 +141,14 @@ def require_ballot(directory: Directory, source: Source) -> Ballot:
     return ballot
 
 
+def _require_callable_ballot(directory: Directory, source: Source) -> Ballot:
+    ballot = require_ballot(directory, source)
+    if not ballot.takes_call:
+        problem = "only a draft or a meeting that has not begun can call for nominations"
+        raise local_error(problem, code="nominations-too-late")
+    return ballot
+
+
 def make_call(  # noqa: PLR0913 - a whole form
     directory: Directory,
     source: Source,
@@ -158,10 +167,7 @@ def make_call(  # noqa: PLR0913 - a whole form
     if not portal:
         problem = "members nominate at the portal, which is switched off; switch it on first"
         raise local_error(problem, code="nominations-no-portal")
-    ballot = require_ballot(directory, source)
-    if not ballot.takes_call:
-        problem = "only a draft or a meeting that has not begun can call for nominations"
-        raise local_error(problem, code="nominations-too-late")
+    ballot = _require_callable_ballot(directory, source)
     offices = _offices(ballot, keys)
     if not offices:
         raise local_error("choose at least one question", code="nominations-no-question")
@@ -256,6 +262,32 @@ def carry_call(directory: Directory, new: Source, *, file: str, replaces: bytes)
             live = LiveCall(directory, call, require_ballot(directory, new))
             live.change_call(partial(Call._replace, source=new, election=live.ballot.election))
             return
+
+
+def annulled_calls(directory: Directory) -> list[LiveCall]:
+    """Return the calls of annulled elections."""
+    annulled = list[LiveCall]()
+    for call in Records(directory.store).calls():
+        if call.source.kind == SourceKind.MEETING:
+            continue
+        with suppress(LocalError):  # somebody is editing its file
+            ballot = read_ballot(directory, call.source, call.election)
+            if ballot is not None and ballot.is_annulled:
+                annulled.append(LiveCall(directory, call, ballot))
+    return annulled
+
+
+def take_over_call(directory: Directory, new: Source, call_id: str) -> None:
+    """Move an annulled election's call to a draft, unless that has one. Raises NotFound."""
+    if Records(directory.store).call(new) is not None:
+        return
+    ballot = _require_callable_ballot(directory, new)
+    for live in annulled_calls(directory):
+        # A meeting's ballot has no room for the photos and the long statements.
+        if live.call.id == call_id and ballot.has_attachments:
+            live.change_call(partial(Call._replace, source=new, election=ballot.election))
+            return
+    raise NotFound("there is no such call of an annulled election")
 
 
 def follow_ballot(directory: Directory, call: Call) -> LiveCall | None:

@@ -59,6 +59,8 @@ class CallPage(Page):
     zone: str
     filled: FormFields
     errors: Sequence[FieldError]
+    annulled: Sequence[LiveCall] = ()
+    """The calls of annulled elections, which a draft can take over."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -111,6 +113,7 @@ async def _show_call_form(ctx: DeskContext, errors: Sequence[FieldError] = ()) -
         zone=ctx.zone,
         filled=filled,
         errors=errors,
+        annulled=await ctx.desk.members(calls.annulled_calls) if ballot.has_attachments else (),
     )
     return ctx.render_page(page, 422 if errors else 200)
 
@@ -167,6 +170,14 @@ async def make(ctx: DeskContext) -> Response:
     except FormError as invalid:
         return await _show_call_form(ctx, invalid.errors)
     return back_to_list(ctx)
+
+
+@desk_page
+async def take_over(ctx: DeskContext) -> Response:
+    """Give a draft the nominations of an annulled election."""
+    call_id = ctx.form.value("call")
+    await ctx.desk.members(partial(calls.take_over_call, new=source_of(ctx), call_id=call_id))
+    return back_to_list(ctx, "saved")
 
 
 @desk_page

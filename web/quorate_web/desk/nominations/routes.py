@@ -8,6 +8,7 @@ _POST = ["POST"]
 ROUTES = [
     Route("/nominations", calls.show),
     Route("/nominations/call", calls.make, methods=_POST),
+    Route("/nominations/take-over", calls.take_over, methods=_POST),
     Route("/nominations/change", calls.change, methods=_POST),
     Route("/nominations/close", calls.close, methods=_POST),
     Route("/nominations/delete", calls.delete, methods=_POST),
