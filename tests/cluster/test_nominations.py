@@ -611,6 +611,29 @@ def test_a_draft_cannot_take_the_nominations_of_an_election_that_stands(called, 
 
 
 @extended
+def test_a_changed_call_is_mailed_once_and_closing_is_not(called):
+    assert "has changed" not in text_of(called.mails(ANN)[0])
+    for _ in range(2):
+        called.show_list()
+        called.officer.press("Save", {"deadline": f"{in_days(20)[:10]}T12:34"})
+        called.deliver()
+    close(called)
+    called.deliver()
+    _, changed = called.mails(ANN)
+    assert "This call has changed" in text_of(changed)
+    assert "12:34" in text_of(changed)
+
+
+@extended
+def test_an_added_question_is_mailed(club, name):
+    club.save_draft(name)
+    club.call({"questions": "/q1"})
+    club.officer.press("Save", {"questions": "/q2"})
+    club.deliver()
+    assert [TREASURER in text_of(mail) for mail in club.mails(ANN)] == [False, True]
+
+
+@extended
 def test_a_meetings_vote_gets_nominees_without_photos(club, name):
     terms = MeetingTerms(secrets.token_bytes(16), name, ("members",), codes="election")
     with creating(club.client, club.codes, terms):

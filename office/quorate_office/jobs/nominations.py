@@ -179,4 +179,5 @@ def _compose(
         return None
     if live.records.call(live.call.source) != live.call:
         return None
-    return Notice(live, mailer.organisation, portal, member).mail(news.get(delivery.voter, ()))
+    notice = Notice(live, mailer.organisation, portal, member)
+    return notice.mail(news.get(delivery.voter, ()), is_changed=mailing.tells_of_change(delivery))

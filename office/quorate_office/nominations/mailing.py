@@ -1,19 +1,20 @@
 """Plans a call's mail in the mail queue, which then sends it like any other.
 
-A call has two batches. Its INVITATION goes once to each member who may nominate. Its NOTICE has one
-delivery for each member with news. That delivery's `code_hash` lists the ids of the news, and it is
-sent again when there is a new one. So mail follows from the store, and a crash loses none.
+A call has two batches. Its INVITATION goes to each member who may nominate. Its NOTICE has one
+delivery for each member with news. A delivery's `code_hash` lists the ids of the facts that it
+tells, and it is sent again when there is a new one. So mail follows from the store, and a crash
+loses none.
 """
 
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from quorate_client import LocalError
 from quorate_common.address import is_local_url
 from quorate_office.mail.queue import PENDING, Delivery, Kind, MailQueue, State, new_token
 from quorate_office.mail.runs import Runs
-from quorate_office.nomination_records import Call
+from quorate_office.nomination_records import Call, short_digest
 from quorate_office.nominations.calls import LiveCall
 from quorate_office.nominations.notices import News, address_of
 from quorate_office.organisation.mail_account import parse_email
@@ -21,6 +22,8 @@ from quorate_office.roll.directory import Member
 
 _PUBLIC_LINK = "public"
 """It counts as news, so that a link that worked only on the officer's computer is replaced."""
+_CHANGED = "changed"
+"""It marks the invitation of a member who was sent an earlier version of the call."""
 
 
 class MailReport(NamedTuple):
@@ -59,8 +62,25 @@ def plan_invitations(live: LiveCall, portal: str, stored: Mapping[str, Delivery]
     """Return the deliveries of the call itself. Once it is closed, no more of them go out."""
     planned = {login: old for login, old in stored.items() if old.state not in PENDING}
     for member in live.entitled() if live.is_open else ():
-        planned[member.login_id] = _delivery(member, portal, stored.get(member.login_id), ())
+        old = stored.get(member.login_id)
+        planned[member.login_id] = _delivery(member, portal, old, _call_facts(live, member, old))
     return list(planned.values())
+
+
+def _call_facts(live: LiveCall, member: Member, old: Delivery | None) -> set[str]:
+    """Return the ids of what the call tells a member: its terms, and each of their offices."""
+    facts = {short_digest(live.call.deadline_us, live.call.seconders)}
+    facts.update(str(office) for office in live.offices_of(member))
+    if old is not None:
+        is_outdated = old.state == State.SENT and not facts <= set(old.code_hash.split())
+        if is_outdated or tells_of_change(old):
+            facts.add(_CHANGED)
+    return facts
+
+
+def tells_of_change(delivery: Delivery) -> bool:
+    """Return whether an invitation replaces one with other terms or fewer offices."""
+    return _CHANGED in delivery.code_hash.split()
 
 
 def plan_news(
@@ -70,15 +90,16 @@ def plan_news(
     planned = list[Delivery]()
     for login, pieces in news.items():
         if member := live.directory.get(login):
-            planned.append(_delivery(member, portal, stored.get(login), pieces))
+            facts = [piece.id for piece in pieces]
+            planned.append(_delivery(member, portal, stored.get(login), facts))
     return planned
 
 
-def _delivery(member: Member, portal: str, old: Delivery | None, news: Sequence[News]) -> Delivery:
+def _delivery(member: Member, portal: str, old: Delivery | None, facts: Iterable[str]) -> Delivery:
     """Return a member's delivery. A new address has a new link, and so gets the mail again."""
     address = address_of(member)
     known = set(old.code_hash.split()) if old else set[str]()
-    due = {piece.id for piece in news}
+    due = set(facts)
     if _PUBLIC_LINK in known or not is_local_url(portal):
         due.add(_PUBLIC_LINK)
     told = " ".join(sorted(due))

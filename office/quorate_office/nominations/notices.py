@@ -151,7 +151,7 @@ class Notice:
             )
         return notes
 
-    def mail(self, news: Sequence[News] = ()) -> Mail:
+    def mail(self, news: Sequence[News] = (), *, is_changed: bool = False) -> Mail:
         """Return the mail with some news, or else the one that calls for nominations."""
         gettext = self.gettext
         if news:
@@ -161,6 +161,9 @@ class Notice:
         else:
             subject = gettext("Call for nominations: %(title)s")
             paragraphs = self.invitation()
+            if is_changed:
+                change = gettext("This call has changed. Nominations that were made still count.")
+                paragraphs.insert(0, change)
             label = gettext("Nominate a candidate")
         return compose_note(
             self._sender,
