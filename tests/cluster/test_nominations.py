@@ -634,6 +634,67 @@ def test_an_added_question_is_mailed(club, name):
 
 
 @extended
+def test_a_member_takes_back_only_their_own_name(called):
+    ann = called.phone(ANN)
+    ann.name(BEN)
+    cyn = called.phone(CYN)
+    cyn.name(BEN)
+    called.deliver()
+    page = ann.press("Take this name back", times=5)
+    assert "You have taken the name back" in page
+    assert BEN not in page
+    assert f"{BEN} {CYN} No answer yet" in called.show_list()
+    assert "no longer nominated" not in called.phone(BEN).text
+
+    assert cyn.press("Take this name back").replace(CYN, ANN) == page
+    assert BEN not in called.show_list()
+    assert "You are no longer nominated" in called.phone(BEN).text
+
+
+@extended
+def test_taking_a_name_back_keeps_an_answer_and_a_refusal(called):
+    ann = called.phone(ANN)
+    ann.name(BEN)
+    called.phone(BEN).press("Decline the nomination")
+    ann.press("Take this name back")
+    assert f"{BEN} Nobody Has declined" in called.show_list()
+
+    ann.name(CYN)
+    called.show_nominee(CYN)
+    called.officer.press("Refuse the nomination", {"reason": "Too new."})
+    assert "Nothing was saved" in ann.press("Take this name back")
+    assert f"{CYN} {ANN} Nomination refused" in called.show_list()
+
+    ann.name(DAN)
+    close(called)
+    assert "Nominations are closed" in ann.press("Take this name back")
+    assert DAN in called.show_list()
+
+
+@extended
+def test_naming_and_taking_back_cannot_flood_a_nominee(called):
+    ann = called.phone(ANN)
+    for _ in range(8):
+        ann.name(BEN)
+        called.deliver()
+        page = ann.press("Take this name back")
+        called.deliver()
+    assert "cannot take back more names" in page
+    assert len(called.mails(BEN)) == 2 + nominate.TAKE_BACKS.burst
+
+
+@extended
+def test_an_officer_removes_only_an_entry_from_paper(called, name):
+    called.phone(ANN).name(BEN)
+    called.officer.press("Enter the nomination", {"written": BEN, "proposer": OTTO})
+    called.show_nominee(BEN)
+    called.officer.press(f"Remove the entry for {OTTO}", times=2)
+    form = {"kind": "draft", "name": name, "office": "0", "written": BEN, "login": ANN}
+    called.ada.post("/nominations/remove", data=form).raise_for_status()
+    assert f"{BEN} {ANN} No answer yet" in called.show_list()
+
+
+@extended
 def test_a_meetings_vote_gets_nominees_without_photos(club, name):
     terms = MeetingTerms(secrets.token_bytes(16), name, ("members",), codes="election")
     with creating(club.client, club.codes, terms):

@@ -16,6 +16,8 @@ from quorate_office.nominations.calls import LiveCall
 from quorate_office.roll.directory import Directory, Member
 
 TOKEN_FIELD = "code"  # noqa: S105 - mail servers' replies lose a field of this name; see `clean_reply`
+NOMINEE_FIELD = "nominee"
+"""It marks the link in a nominee's mail, so that the page can say if the nomination is gone."""
 _MAC_BYTES = 13
 _NUMBER_BYTES = 7
 _GROUP_CHARS = 4

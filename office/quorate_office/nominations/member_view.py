@@ -30,6 +30,8 @@ class Named(NamedTuple):
     question: str
     written: str
     reason: str
+    office: int
+    can_take_back: bool
 
 
 @dataclass(frozen=True)
@@ -64,17 +66,24 @@ def read_member_view(live: LiveCall, member: Member) -> MemberView:
         question = live.question(office)
         if question is None:
             continue
+        is_open = live.is_open and office in live.editable_offices
         if nomination.login == member.login_id:
             candidacy = Candidacy(
                 nomination._replace(proposals=()),
                 preview(live, nomination, question),
-                is_open=live.is_open and office in live.editable_offices and not nomination.reason,
+                is_open=is_open and not nomination.reason,
                 missing_seconders=nomination.missing_seconders(live.call),
             )
             candidacies.append(candidacy)
         for proposal in nomination.proposals:
             if proposal.login == member.login_id and proposal.written:
-                named = Named(live.text(office), proposal.written, proposal.reason)
+                named = Named(
+                    live.text(office),
+                    proposal.written,
+                    proposal.reason,
+                    office,
+                    can_take_back=is_open and not proposal.reason,
+                )
                 timed_names.append((proposal.at_us, named))
     offices = live.offices_of(member) if live.is_open else []
     return MemberView(

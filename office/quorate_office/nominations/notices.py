@@ -1,7 +1,7 @@
 """What members are told by mail or letter: the call, and news of their nominations.
 
 A member has at most one piece of news for each office that they are named for, and one for each
-refusal. So nothing that another member does can flood them.
+refusal. Another member can cause more mail only by taking a name back, which the portal limits.
 """
 
 from collections import defaultdict
@@ -16,7 +16,7 @@ from quorate_office.letters.wording import Wording
 from quorate_office.mail.message import Mail, one_line
 from quorate_office.nomination_records import Nomination, Proposal, short_digest
 from quorate_office.nominations.calls import LiveCall
-from quorate_office.nominations.links import link_of
+from quorate_office.nominations.links import NOMINEE_FIELD, link_of
 from quorate_office.organisation.settings import Organisation
 from quorate_office.relay.turn_mail import compose_note
 from quorate_office.roll.directory import Member
@@ -154,6 +154,9 @@ class Notice:
     def mail(self, news: Sequence[News] = (), *, is_changed: bool = False) -> Mail:
         """Return the mail with some news, or else the one that calls for nominations."""
         gettext = self.gettext
+        link = self.link
+        if any(piece.proposal is None for piece in news):
+            link += f"&{NOMINEE_FIELD}=yes"
         if news:
             subject = gettext("Your nomination: %(title)s")
             paragraphs = self.news(news)
@@ -170,6 +173,6 @@ class Notice:
             subject % {"title": self.title},
             self.title,
             [one_line(self.greeting), *paragraphs],
-            (label, self.link),
+            (label, link),
             notes=self.notes(),
         )

@@ -87,6 +87,37 @@ def propose(
     return live.change(insert)
 
 
+def take_back(
+    live: LiveCall, login: str, office: int, written: str, *, by_officer: bool = False
+) -> None:
+    """Delete a name that a member has written. An officer can delete only an entry from paper.
+
+    A refused proposal stays in the record. The nomination goes with its last proposal, unless
+    somebody has answered or refused it.
+    """
+    live.require_editable(office, by_officer=by_officer)
+
+    def is_meant(proposal: Proposal) -> bool:
+        is_allowed = not proposal.reason and (proposal.is_on_paper or not by_officer)
+        return is_allowed and proposal.login == login and proposal.written == written
+
+    def delete() -> None:
+        for nomination in live.nominations():
+            meant = list(filter(is_meant, nomination.proposals))
+            if nomination.office != office or not meant:
+                continue
+            is_last = len(meant) == len(nomination.proposals)
+            if is_last and not nomination.answered_us and not nomination.reason:
+                live.records.delete(nomination)
+            else:
+                # Two desks that change one nomination conflict on this row.
+                live.records.put(live.call, nomination)
+                live.records.delete_proposal(nomination, meant[0])
+
+    if written:  # members who have named themselves withdraw instead
+        live.change(delete)
+
+
 def _blank_nomination(live: LiveCall, office: int, person: Member | str) -> Nomination:
     """Return a new nomination of a member or of an unmatched name. Its id is always the same."""
     secret = live.call.secret.hex()  # so that an id, which is in links, names nobody

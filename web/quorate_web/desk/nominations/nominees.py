@@ -105,6 +105,23 @@ async def enter(ctx: DeskContext) -> Response:
 
 
 @desk_page
+async def remove_entry(ctx: DeskContext) -> Response:
+    """Remove a nomination from paper that was entered by mistake."""
+    form = ctx.form
+
+    def remove(live: LiveCall) -> None:
+        login = form.value("login")
+        office = form.number("office")
+        proposals.take_back(live, login, office, form.value("written"), by_officer=True)
+
+    try:
+        await with_call(ctx, remove)
+    except FormError as invalid:
+        return await show_list(ctx, invalid.errors)
+    return back_to_list(ctx, "saved")
+
+
+@desk_page
 async def match(ctx: DeskContext) -> Response:
     """Say whom a written name means: a suggested member, a typed one, or a non-member."""
     form = ctx.form

@@ -19,6 +19,7 @@ ROUTES = [
     Route("/nominations/nominee", nominees.show),
     Route("/nominations/photo", nominees.photo),
     Route("/nominations/enter", nominees.enter, methods=_POST),
+    Route("/nominations/remove", nominees.remove_entry, methods=_POST),
     Route("/nominations/match", nominees.match, methods=_POST),
     Route("/nominations/answer", nominees.answer, methods=_POST),
     Route("/nominations/refuse", nominees.refuse, methods=_POST),

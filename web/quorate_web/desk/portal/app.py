@@ -72,6 +72,7 @@ def _make_app(
             Route(f"{root}{absent.INSTRUCTIONS_PATH}", absent.instructions, methods=["POST"]),
             Route(f"{root}{NOMINATE_PATH}", nominate.nominate),
             Route(f"{root}{NOMINATE_PATH}", nominate.propose, methods=["POST"]),
+            Route(f"{root}{nominate.TAKE_BACK_PATH}", nominate.take_back, methods=["POST"]),
             Route(f"{root}{ANSWER_PATH}", nominate.answer_form),
             Route(f"{root}{ANSWER_PATH}", nominate.answer, methods=["POST"]),
             Route(f"{root}{nominate.PHOTO_PATH}", nominate.photo),

@@ -21,7 +21,7 @@ from quorate_office.accounts.address import ANSWER_PATH, NOMINATE_PATH
 from quorate_office.election_toml.attachments import MAX_SOURCE_BYTES
 from quorate_office.nominations import answers, proposals
 from quorate_office.nominations.calls import LiveCall
-from quorate_office.nominations.links import TOKEN_FIELD, open_link
+from quorate_office.nominations.links import NOMINEE_FIELD, TOKEN_FIELD, open_link
 from quorate_office.nominations.member_view import Candidacy, MemberView, read_member_view
 from quorate_office.roll.directory import Directory, Member
 from quorate_web.desk.fields import FieldError
@@ -36,8 +36,11 @@ from quorate_web.server.request import LOGIN_ERRORS, read_form, redirect
 
 T = TypeVar("T")
 PHOTO_PATH = f"{NOMINATE_PATH}/photo"
+TAKE_BACK_PATH = f"{NOMINATE_PATH}/take-back"
 FORMS = Rate(30, 6, "the limit on one member's forms about nominations")
 UPLOADS = Rate(10, 1, "the limit on one member's photos")
+TAKE_BACKS = Rate(3, 1 / (24 * 60), "the limit on the names that one member takes back")
+"""Each lets the member name somebody again, and so cause another mail."""
 UPLOAD_SLOTS = 4
 _MAX_PHOTO_MB = MAX_SOURCE_BYTES >> 20
 _UNKNOWN_LINK = lazy(
@@ -54,6 +57,9 @@ _TOO_LARGE = FieldError(
     ),
 )
 _TOO_OFTEN = FieldError("state", LOGIN_ERRORS["often"])
+_TOO_MANY_TAKEN_BACK = FieldError(
+    "state", lazy("You cannot take back more names today. Ask the election officers.")
+)
 _ERRORS: Mapping[str, FieldError] = {
     "name-missing": FieldError("written", lazy("Enter the person's name.")),
     "request-too-long": FieldError("written", lazy("This name is too long. Shorten it.")),
@@ -131,7 +137,9 @@ class NominatePage(_MemberPage):
     template = "desk/portal/nominate.html"
 
     done: str
-    """The step that has just succeeded: "named", "answered" or ""."""
+    """The step that has just succeeded: "named", "taken-back", "answered" or ""."""
+    was_nominee: bool
+    """The member has followed a mail about their nomination, and has none any more."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -208,13 +216,20 @@ async def _show(
     token = _token(visit)
     done = visit.request.query_params.get("done", "")
     status = 200 if error is None else 422
-    if error is _TOO_OFTEN:
+    if error is _TOO_OFTEN or error is _TOO_MANY_TAKEN_BACK:
         status = 429
     candidacy = view.candidacy(nomination_id)
     if candidacy is None or not candidacy.is_open:
         again = f"{visit.root}{NOMINATE_PATH}?{urlencode({TOKEN_FIELD: token})}&"
+        is_from_news = NOMINEE_FIELD in visit.request.query_params
         page = NominatePage(
-            view=view, token=token, again=again, done=done, filled=filled or {}, error=error
+            view=view,
+            token=token,
+            again=again,
+            done=done,
+            was_nominee=is_from_news and view.is_open and not view.candidacies,
+            filled=filled or {},
+            error=error,
         )
         return visit.render_page(page, status)
     query = urlencode({TOKEN_FIELD: token, "nomination": nomination_id})
@@ -257,6 +272,34 @@ async def propose(visit: Visit) -> Response:
     if written is None:
         return _go(visit, ANSWER_PATH, nomination=nomination.id)
     return _go(visit, NOMINATE_PATH, done="named")
+
+
+@portal_page
+@_token_page
+async def take_back(visit: Visit) -> Response:
+    """Delete a name that the member has written."""
+    filled, _ = await read_form(visit.request, max_files=0)
+    form = Form(filled)
+    view = await _as_member(visit, read_member_view)
+    meant = (form.value("office"), form.value("written"))
+    named = next(
+        (named for named in view.named if (str(named.office), named.written) == meant), None
+    )
+    if named is None:  # the form is repeated
+        return _go(visit, NOMINATE_PATH, done="taken-back")
+    if named.reason:
+        return await _show(visit, error=_ERRORS["nominations-refused"])
+    if not await _allows(visit, TAKE_BACKS):
+        return await _show(visit, error=_TOO_MANY_TAKEN_BACK)
+
+    def delete(live: LiveCall, member: Member) -> None:
+        proposals.take_back(live, member.login_id, named.office, named.written)
+
+    try:
+        await _as_member(visit, delete)
+    except QuorateError as error:
+        return await _show_failure(visit, "", filled, error)
+    return _go(visit, NOMINATE_PATH, done="taken-back")
 
 
 async def _allows(visit: Visit, rate: Rate) -> bool:
