@@ -695,6 +695,17 @@ def test_an_officer_removes_only_an_entry_from_paper(called, name):
 
 
 @extended
+def test_a_name_can_be_matched_after_its_nominator_is_erased(own_club):
+    club = own_club
+    club.save_draft("board")
+    club.call()
+    club.phone(ANN).name("Dann Dunn")
+    Eraser(club.client, [club.folder], [club.folder / "letters.csv"]).erase(ANN, wait_s=None)
+    assert "Who is meant?" in club.show_nominee("Dann Dunn")
+    assert f"{DAN} Nobody No answer yet" in club.officer.press("This is Dan Dunn")
+
+
+@extended
 def test_a_meetings_vote_gets_nominees_without_photos(club, name):
     terms = MeetingTerms(secrets.token_bytes(16), name, ("members",), codes="election")
     with creating(club.client, club.codes, terms):

@@ -180,7 +180,9 @@ def match(live: LiveCall, nomination_id: str, written: str, person: Member | str
         moving = [proposal for proposal in old.proposals if fold(proposal.written) == fold(written)]
         blank = _blank_nomination(live, old.office, person)
         new = nominations.get(blank.id, blank)
-        if not moving or not written:
+        # An erasure can leave an unmatched name without the member who wrote it.
+        is_orphan = old.state == "unmatched" and not old.proposals
+        if not written or not (moving or is_orphan):
             return
         if new.state == "unmatched":
             new = new._replace(name=blank.name, state="asked")
