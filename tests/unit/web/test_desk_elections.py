@@ -238,6 +238,12 @@ def test_copy_keeps_percentages_and_shows_no_weights_to_a_club_without_any(desk,
     assert "of the total weight" not in page
 
 
+def test_question_without_candidates_points_to_nominations(desk):
+    form = {**fields_of("x", LUNCH, "UTC"), "q0.choices": "", "do": "save"}
+    page = desk.post("/draft/write", data=form).text
+    assert "Enter at least one, or tick “Members will nominate the candidates”." in page
+
+
 def test_the_preview_shows_an_unfinished_ballot_and_stores_nothing(desk, cluster):
     form = {"title": "<i>", "q0.choices": "<b>\nBen\nCyn", "q0.seats": "2", "q1.choices": "a\na"}
     paper = desk.post("/draft/preview", data=form).text

@@ -419,7 +419,10 @@ def _inapplicable_rules(form: Form) -> Iterator[FieldError]:
 
 def _error_text(table: Table, error: ElectionFileError) -> Text:
     """Return the error's text, after the offending entry if the field is a list."""
-    message = error_text(message_of(error))
+    problem = message_of(error)
+    if "choices" in error.place and getattr(problem, "code", "") == "list-empty":
+        return lazy("Enter at least one, or tick “Members will nominate the candidates”.")
+    message = error_text(problem)
     is_in_list = bool(error.place) and isinstance(error.place[-1], int)
     if not is_in_list:
         return message
