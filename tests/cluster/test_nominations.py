@@ -5,6 +5,7 @@ import re
 import secrets
 from dataclasses import replace
 from datetime import timedelta
+from functools import partial
 from io import BytesIO
 
 import pytest
@@ -19,6 +20,7 @@ from quorate_office.election_toml.attachments import MAX_SOURCE_BYTES
 from quorate_office.elections import deleting, drafting, manage, set_announcing, set_drafts
 from quorate_office.erasure import Eraser
 from quorate_office.folder_backup import backup_files
+from quorate_office.jobs.nominations import NominationJob
 from quorate_office.meetings import votes
 from quorate_office.meetings.codes import creating, follow_members
 from quorate_office.nomination_records import Records, Source, SourceKind, find_call, read_calls
@@ -29,6 +31,7 @@ from quorate_office.roll.languages import set_language
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.store.database import STORE_FILE, Store
 from quorate_record.meetings import MeetingTerms
+from quorate_web.desk.mail.mail_state import mailer_for
 from quorate_web.desk.portal import nominate
 from quorate_web.server.middleware.rate_limit import RateLimiter
 from support.clubs.nominating import (
@@ -703,6 +706,17 @@ def test_a_name_can_be_matched_after_its_nominator_is_erased(own_club):
     Eraser(club.client, [club.folder], [club.folder / "letters.csv"]).erase(ANN, wait_s=None)
     assert "Who is meant?" in club.show_nominee("Dann Dunn")
     assert f"{DAN} Nobody No answer yet" in club.officer.press("This is Dan Dunn")
+
+
+@extended
+def test_a_desk_without_the_portal_leaves_the_mail_to_another(club, name):
+    job = NominationJob(club.folder, club.desk.connect, partial(mailer_for, club.desk))
+    job.follow_up()
+    assert not job.lacks_portal
+    club.save_draft(name)
+    club.call()
+    job.follow_up()
+    assert job.lacks_portal
 
 
 @extended

@@ -60,6 +60,8 @@ class NominationJob:
         self._pause = _Pause()
         self._invited: dict[str, object] = {}  # by call: what its last finished plan was made from
         self._rests: dict[Call, float] = {}
+        self.lacks_portal = False
+        """Whether mail waits for a desk that knows the portal. This one should offer its lease."""
 
     def schedule(self, runner: Runner) -> None:
         """Start the job. It needs `Runner.compete`."""
@@ -70,9 +72,11 @@ class NominationJob:
         now = time.monotonic()
         calls = [call for call in read_calls(self._folder) if self._rests.get(call, 0) <= now]
         if not calls:
+            self.lacks_portal = False
             return
         mailer = self._mailer()
         portal = self._portal_url or portal_address(self._folder, mailer.organisation.site)
+        self.lacks_portal = not portal and any(call not in self._rests for call in calls)
         with self._connect() as client:
             directory = Directory(client, open_codes(mailer.codes, background=True))
             for call in calls:

@@ -39,7 +39,10 @@ def _schedule(desk: DeskSite) -> None:
     runner = desk.state.jobs
     get_mailer = partial(mailer_for, desk)
     folder_watch.schedule(runner, desk.folder)
-    runner.compete(desk.folder, lambda: not get_mailer().lacks_login())
+    nominations = NominationJob(desk.folder, desk.connect, get_mailer, desk.portal_url)
+    runner.compete(
+        desk.folder, lambda: not (get_mailer().lacks_login() or nominations.lacks_portal)
+    )
     sender_of(desk).schedule()
     code_list.schedule(runner, desk.codes_file, desk.connect)
     relay_state.schedule(desk)
@@ -51,7 +54,7 @@ def _schedule(desk: DeskSite) -> None:
     runner.every("proxies", proxies.POLL_S, follow_up_proxies, exclusive=True)
     tell_holders = partial(proxy_holders.tell_holders, desk.folder, desk.connect, get_mailer)
     runner.every("proxy holders", proxy_holders.POLL_S, tell_holders, exclusive=True)
-    NominationJob(desk.folder, desk.connect, get_mailer, desk.portal_url).schedule(runner)
+    nominations.schedule(runner)
     forget_sign_ins = partial(forget_old_attempts, desk.folder)
     runner.every("old sign-ins", _HOUR_S, forget_sign_ins, exclusive=True)
     monitor_of(desk).schedule(runner)
