@@ -281,7 +281,7 @@ async def take_back(visit: Visit) -> Response:
     filled, _ = await read_form(visit.request, max_files=0)
     form = Form(filled)
     view = await _as_member(visit, read_member_view)
-    meant = (form.value("office"), form.value("written"))
+    meant = (form.value("named_for"), form.value("named"))
     named = next(
         (named for named in view.named if (str(named.office), named.written) == meant), None
     )
