@@ -720,6 +720,13 @@ def test_a_desk_without_the_portal_leaves_the_mail_to_another(club, name):
 
 
 @extended
+def test_the_proposed_deadline_is_before_the_vote_opens(club, name):
+    club.save_draft(name, {"opens": in_days(4)})
+    club.call()
+    assert "leave no time" not in club.show_list()
+
+
+@extended
 def test_a_meetings_vote_gets_nominees_without_photos(club, name):
     terms = MeetingTerms(secrets.token_bytes(16), name, ("members",), codes="election")
     with creating(club.client, club.codes, terms):

@@ -65,6 +65,7 @@ class Ballot:
         takes_call: whether a call can be made.
         has_attachments: whether candidates can have photos and long statements.
         voting_us: the time by which nominations must be over for the vote's dates to hold, or 0.
+        starts_us: when the meeting begins or voting opens, or 0 if that is not fixed.
         is_settled: the election is announced, or the meeting has ended.
         is_annulled: the election is annulled, so another draft can take its nominations over.
         is_removed: that was before its first ballot, so the cluster no longer has its questions.
@@ -83,6 +84,7 @@ class Ballot:
     takes_call: bool = False
     has_attachments: bool = True
     voting_us: int = 0
+    starts_us: int = 0
     is_settled: bool = False
     is_annulled: bool = False
     is_removed: bool = False
@@ -192,6 +194,7 @@ def _of_draft(written: WrittenElection, voters: Collection[Member], save: Save |
         },
         takes_call=save is not None,
         voting_us=definition.opens_us or definition.ends_us,
+        starts_us=definition.opens_us,
         save=save,
     )
 
@@ -221,6 +224,7 @@ def _read_meeting(directory: Directory, name: str) -> Ballot | None:
         has_attachments=False,
         is_settled=meeting.state == MeetingState.ENDED,
         voting_us=meeting.terms.starts_us,
+        starts_us=meeting.terms.starts_us,
         save=partial(_save_meeting, directory, meeting),
     )
 

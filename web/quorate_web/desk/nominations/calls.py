@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import datetime, timedelta
 from functools import partial
 
 from starlette.responses import Response
@@ -123,7 +123,17 @@ def _proposed_call(ctx: DeskContext, ballot: Ballot, now: datetime) -> FormField
     questions = ballot.questions.items()
     keys = [key for key, question in questions if awaits_candidates(question)]
     keys = keys or [key for key, question in questions if elects_people(question)]
-    return {"questions": keys, "deadline": [usual_end(now, ctx.zone)], "seconders": ["0"]}
+    deadline = _proposed_deadline(ballot, now, ctx.zone)
+    return {"questions": keys, "deadline": [deadline], "seconders": ["0"]}
+
+
+def _proposed_deadline(ballot: Ballot, now: datetime, zone: str) -> str:
+    """Return the usual end, or the day before the meeting or the opening if that is earlier."""
+    usual = usual_end(now, zone)
+    day_before = from_microseconds(ballot.starts_us) - timedelta(days=1)
+    if day_before <= now:
+        return usual
+    return min(usual, format_timestamp(day_before, zone))  # these texts sort by time
 
 
 async def show_list(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> Response:
