@@ -13,7 +13,7 @@ from quorate_office.sign_in import ballots as sign_in
 from quorate_proto.signing.codes import derive_part_code
 from quorate_proto.signing.encoding import to_base64
 from quorate_record.formats.definition import format_fingerprint
-from support.clubs.districts import KINDS, MEMBERS, PASSPHRASE, Union, part_names
+from support.clubs.districts import KINDS, MEMBERS, PASSPHRASE, USUAL, Union, part_names
 from support.clubs.electorates import HELD, PLAIN
 from support.pages.accessibility import barriers
 from support.pages.council import Council
@@ -30,13 +30,13 @@ _serials = count()
 class Congress:
     """An announced set. The union's client lives in the council's thread."""
 
-    def __init__(self, council, union, kind):
+    def __init__(self, council, union, kind, settings=USUAL):
         self.council = council
         self.union = union
         self.kind = kind
         self.name = f"Congress {next(_serials)}"
         self.common, self.north, self.south = part_names(self.name)
-        self.do(union.announce, self.name, kind)
+        self.do(union.announce, self.name, kind, settings)
 
     def do(self, step, *arguments, **options):
         return self.council.office(lambda _: step(*arguments, **options))
@@ -214,6 +214,16 @@ def test_annulled_ballot_leads_on_to_the_other_and_is_then_left_out(congress, ph
     sees(later, "Who shall be the South's delegate?")
     expect(later.locator(".step")).to_have_count(0)
     sees(later, f"“{congress.common}” is annulled.")
+
+
+@extended
+@pytest.mark.parametrize("revote", ["true", "false"])
+def test_last_page_offers_to_vote_again_only_if_that_is_allowed(council, union, phone, revote):
+    congress = Congress(council, union, PLAIN, f"{USUAL}\nrevote = {revote}")
+    congress.do(union.vote_everywhere, congress.name, ["Ada"])
+    page = phone(congress.link("Ada"))
+    sees(page, ALL_CAST)
+    expect(page.get_by_text("If you cast another ballot")).to_have_count(int(revote == "true"))
 
 
 @extended

@@ -213,7 +213,9 @@ def test_mishaps_of_a_plain_set(union, officer, server):
     assert "This concerns only this ballot" in last_text(server, "Eli")
     officer.type("election", "close", NAME, "--yes")
     assert counts_of(officer) == {COMMON: [1, 0], NORTH: [1, 0], SOUTH: []}
-    assert "Sal is not eligible" in officer.type("election", "result", NAME)
+    table = officer.type("election", "result", NAME)
+    assert "Sal is not eligible" in table
+    assert f"=== {NORTH} ===\nNia is elected" in table
     officer.type("election", "result", NAME, "--format=csv", "--output=result.csv")
     rows = list(csv.DictReader(Path("result.csv").read_text("utf-8-sig").splitlines()))
     assert [row["choice"] for row in rows if row["elected"]] == ["Ann", "Nia"]

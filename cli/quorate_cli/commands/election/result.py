@@ -150,7 +150,7 @@ def _of_set(
     }
     if form is Format.TABLE:
         annulled = [f"{visible(f'{name}: annulled: {why}')}\n" for name, why in reasons.items()]
-        return b"\n".join([*map(_table, publications), *map(str.encode, annulled)])
+        return b"\n".join([*map(_part_table, publications), *map(str.encode, annulled)])
     parts = [json.loads(write_json(publication)) for publication in publications]
     parts += [
         {"election": name, "outcome": "ELECTION_ANNULLED", "annulled_because": why}
@@ -176,6 +176,11 @@ def _table(publication: Publication, further_lines: Iterable[str] = ()) -> bytes
 
     lines = [*result_lines(publication), *further_lines]
     return "".join(f"{visible(line)}\n" for line in lines).encode()
+
+
+def _part_table(publication: Publication) -> bytes:
+    """Return a table below its part's name. One election's table has the name only at its end."""
+    return f"=== {visible(publication.name)} ===\n".encode() + _table(publication)
 
 
 def _may_see_names(settings: Settings, publication: Publication) -> bool:

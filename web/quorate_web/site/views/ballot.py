@@ -154,7 +154,7 @@ async def open_ballot(ctx: RequestContext, name: str) -> Response:
     if mine.election.sealed:
         return redirect("/booth/", name=mine.election.part_of or name)
     if name == mine.election.part_of and (my_ballots := SetBallots.of(mine)):
-        return go_on(ctx, my_ballots)
+        return await go_on(ctx, my_ballots)
     return await _show_own_ballot(ctx, mine)
 
 
