@@ -291,3 +291,44 @@ def test_page_of_the_set_asks_to_tell_an_annulled_district(union, officer, kind)
         assert "4 invited members have not been told" in at_desk.open(f"/election?name={NAME}")
         officer.type("mail", "cancellation", NORTH, "--yes")
         assert "not been told" not in at_desk.open(f"/election?name={NAME}")
+
+
+@both_kinds
+def test_moved_member_is_marked_only_once_they_have_their_districts_ballot(union, officer, kind):
+    union.announce(NAME, kind, f'{USUAL}\npaper = "7d"')
+    officer.type("roll", "edit", "Ada", "--group=South", "--codes=letters.csv")
+    refused = officer.type("paper", "mark", NAME, "Ada", exit_code=REJECTED)
+    with officer_at_desk(Path.cwd()) as at_desk:
+        at_desk.open(f"/paper?name={NAME}&q=Ada")
+        assert "lacks a ballot of their present group" in at_desk.press("Mark for paper")
+    assert marks_in_parts(union) == [0, 0, 0]
+
+    follow(officer, refused, "election admit", "--yes")
+    officer.type("paper", "mark", NAME, "Ada")
+    assert marks_in_parts(union) == [1, 0, 1]
+
+
+def marks_in_parts(union):
+    return [len(list(union.client.list_paper_marks(part))) for part in (COMMON, NORTH, SOUTH)]
+
+
+def test_member_who_is_moved_after_their_mark_can_be_marked_for_the_new_ballot(union, officer):
+    union.announce(NAME, PLAIN, f'{USUAL}\npaper = "7d"')
+    officer.type("paper", "mark", NAME, "Eli")
+    officer.type("roll", "edit", "Eli", "--group=North", "--codes=letters.csv")
+    officer.type("election", "admit", NAME, "Eli", "--yes")
+    with officer_at_desk(Path.cwd()) as at_desk:
+        assert "not marked for paper" in at_desk.open(f"/election/member?name={NAME}&member=Eli")
+        at_desk.open(f"/paper?name={NAME}&q=Eli")
+        assert "Marked for only some ballots" in at_desk.press("Mark for paper")
+        assert "Mark for paper" not in at_desk.open(f"/paper?name={NAME}&q=Eli")
+    assert marks_in_parts(union) == [1, 1, 1]
+
+
+def test_result_mail_has_a_district_that_was_annulled_without_a_ballot(union, officer, server):
+    union.announce(NAME)
+    officer.type("election", "annul", SOUTH, "--reason=Sal is not eligible", "--yes")
+    officer.type("election", "close", NAME, "--yes")
+    counts_of(officer)
+    officer.type("mail", "results", NAME, "--yes")
+    assert re.search(r"\(South\) Annulled.*Sal is not eligible", last_text(server, "Eli"))

@@ -141,6 +141,10 @@ def _print_answers(settings: Settings, poll: Poll, answers: Sequence[marking.Mar
             lines.append(_answer_line(poll, answer))
         for title, outcome in answer.ballots:
             lines.append(f"{title}: {_answer_line(poll, answer._replace(outcome=outcome))}")
+        if answer.ballots and answer.outcome == ActionOutcome.NOT_ENTITLED:
+            words = with_names(settings.flags(), poll.name, answer.person.login)
+            admit = console.command_line("quorate", "election", "admit", *words)
+            lines.append(f"Nothing is marked. Put them back in their former group, or run: {admit}")
     console.print_result({"election": poll.name, "members": rows}, *lines, as_json=settings.json)
 
 

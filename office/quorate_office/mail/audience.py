@@ -41,7 +41,7 @@ from quorate_office.mail.identity import identity_of as identity_of  # noqa: PLC
 from quorate_office.mail.meeting_mail import MeetingMail, find_meeting_mail
 from quorate_office.mail.participation import Participation, marked_for_paper, meeting_participation
 from quorate_office.mail.queue import Kind
-from quorate_office.mail.set_results import PartResult, with_part_voters
+from quorate_office.mail.set_results import PartResult, removed_parts, with_part_voters
 from quorate_office.named_votes import find_roll_call
 from quorate_office.publishing import fetch_publication
 from quorate_office.refusal import require_no_paper_awaited, require_reviewed
@@ -249,6 +249,7 @@ def _set_results_subject(client: Client, election_set: ElectionSet, language: st
         sealed = client.get_sealed_election(part.name, e=part.sealed) if part.sealed else None
         results.append(PartResult(part, with_rounds(client, publication, with_tokens=True), sealed))
         changes += "".join(result.casting_vote for result in publication.results)
+    results += [PartResult(part) for part in removed_parts(client, election_set)]
     described, _ = describe_set(client, election_set)
     may_know = described.sealed is None or described.officers_see_voters
     return Audience(

@@ -4,7 +4,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 
-from quorate_client import Client, SealedElection
+from quorate_client import Client, ElectionSet, SealedElection
 from quorate_counting.publishing.other_rounds import describe_rounds
 from quorate_counting.publishing.publication import Publication
 from quorate_office.i18n import Edge, format_time, translations
@@ -17,6 +17,7 @@ from quorate_office.mail.participation import Participation, marked_for_paper
 from quorate_office.publishing import describe_sealed
 from quorate_office.roll.electorates.announced import Electorate
 from quorate_office.roll.links import checking_link
+from quorate_office.set_results import removed_names
 from quorate_proto.signing.codes import derive_part_code
 from quorate_proto.v1.election_pb2 import Election
 
@@ -35,6 +36,16 @@ class PartResult:
     sealed: SealedElection | None = None
     codes: Mapping[str, str] = field(default_factory=dict[str, str], repr=False)
     participation: Participation = field(default_factory=Participation)
+
+
+def removed_parts(client: Client, election_set: ElectionSet) -> list[Election]:
+    """Return what the nodes know of the parts that were annulled before their first ballot."""
+    removals = [client.get_removal(name) for name in removed_names(election_set)]
+    return [
+        Election(title=removal.title, annulled_because=removal.annulled_because)
+        for removal in removals
+        if removal is not None
+    ]
 
 
 def with_part_voters(

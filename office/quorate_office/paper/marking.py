@@ -8,6 +8,8 @@ Rule 2. One attempt is one signed action, however often it is sent. Another atte
         member gets ALREADY_MARKED.
 Rule 3. A sealed mark's key derives from the electorate's secret, so every desk can cast its paper.
 Rule 4. In a set, a member is marked for all their ballots, in order. Each has its own outcome.
+        While they can still be admitted to a ballot of their group, none is marked: a mark in the
+        wrong district could not be taken back.
 """
 
 import re
@@ -22,6 +24,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from quorate_client import (
     ActionOutcome,
+    ElectionState,
     LocalError,
     Meeting,
     MeetingVote,
@@ -286,6 +289,9 @@ def mark(poll: Poll, person: Person, *, attempt: bytes) -> Marked:
 def _mark_in_set(poll: Poll, person: Person, attempt: bytes) -> Marked:
     """Apply rule 4. Nothing is marked if the count of any of the member's ballots is confirmed."""
     ballots = ballots_of(poll, [person])[person.login]
+    if lacking := _lacking_parts(poll, person, [part.name for part, _ in ballots]):
+        refusals = [(part.title, ActionOutcome.NOT_ENTITLED) for part in lacking]
+        return Marked(ActionOutcome.NOT_ENTITLED, person, ballots=refusals)
     for part, _ in ballots:
         if not part.is_marking:
             raise LocalError(about_part(part.title, message_of(part.refusal())))
@@ -297,6 +303,17 @@ def _mark_in_set(poll: Poll, person: Person, attempt: bytes) -> Marked:
     titles = [part.title for part, _ in ballots]
     outcomes = [answer.outcome for answer in answers]
     return Marked(leading.outcome, person, leading.at, list(zip(titles, outcomes, strict=True)))
+
+
+def _lacking_parts(poll: Poll, person: Person, own_names: Collection[str]) -> list[Poll]:
+    """Return the open parts that are for a member's present group, and do not have them."""
+    try:
+        group = poll.client.get_voter(person.login).group
+    except NotFound:  # they have left the member list
+        return []
+    others = [part for part in poll.parts if part.name not in own_names]
+    open_parts = [part for part in others if part.election.state == ElectionState.OPEN]
+    return [part for part in open_parts if group in part.election.groups]
 
 
 def _require_unconfirmed(poll: Poll) -> None:

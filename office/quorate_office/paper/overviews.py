@@ -82,7 +82,7 @@ def read_mark_overview(
 ) -> MarkOverview:
     """Search for members. The warning is about `just_marked`, or else about an only match."""
     matches = marking.search(poll, search) if search and poll.is_marking else []
-    marked_at_us = {mark.number: mark.at_us for mark in poll.marks} if matches else {}
+    marked_at_us = _times_of_marks(poll, matches) if matches else {}
     takers = just_marked
     if not takers and len(matches) == 1 and matches[0].number not in marked_at_us:
         takers = matches
@@ -94,6 +94,19 @@ def read_mark_overview(
         secrecy_warning=marking.secrecy_warning(poll, takers),
         may_lack_marks=is_first_visit and poll.is_marking and _may_lack_marks(poll),
     )
+
+
+def _times_of_marks(poll: Poll, people: Sequence[Person]) -> dict[int, int]:
+    """Return the marks' times by ballot number, without those of `people` who lack one in a set."""
+    times_us = {mark.number: mark.at_us for mark in poll.marks}
+    if not poll.parts:
+        return times_us
+    marked = {(part.name, mark.number) for part in poll.parts for mark in part.marks}
+    ballots = marking.ballots_of(poll, people)
+    for person in people:
+        if any((part.name, own.number) not in marked for part, own in ballots[person.login]):
+            times_us.pop(person.number, None)
+    return times_us
 
 
 def _may_lack_marks(poll: Poll) -> bool:
