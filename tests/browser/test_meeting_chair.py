@@ -146,10 +146,11 @@ def test_paper_voter_costs_the_chair_four_clicks_from_the_second_vote_on_and_get
 
     meeting("proxy", "agm", "Ben", "--to", "Ada")
     chair.open_vote()
-    chair.click("Mark for paper: Ada, Ben", "Close the vote", "Yes", "No", "Confirm and finish")
+    mark_both = "Mark for paper: Ada (weight 2), Ben (weight 5) (proxy: Ada)"
+    chair.click(mark_both, "Close the vote", "Yes", "No", "Confirm and finish")
     chair.sees_votes(yes=12, no=5)
     chair.open_vote()
-    chair.click("Mark for paper: Ada, Ben (proxy: Ada)")
+    chair.click(mark_both)
     expect(page.locator("#notice")).to_contain_text("one paper for Ben (5)")
     expect(offers).to_have_count(0)
     chair.click("Close the vote", "No", "Yes", "Confirm and finish")
