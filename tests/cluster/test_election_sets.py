@@ -387,3 +387,15 @@ def test_review_counts_each_part_and_names_one_that_is_too_small(union, name):
         set_announcing.announce(union.client, setup, PASSPHRASE, makes_key=True)
     assert set_announcing.discard(union.client, setup).outcome == ActionOutcome.DONE
     assert not setup.file.exists()
+
+
+@pytest.mark.extended
+def test_set_is_held_in_lab_mode(tmp_path):
+    folder = tmp_path / "cluster"
+    with LocalCluster(folder, nodes=1, lab=True), Client(folder) as client:
+        union = Union(client, tmp_path)
+        union.enroll()
+        union.announce("Congress")
+        union.vote_everywhere("Congress", ["Ada"])
+        parts = client.find_set("Congress", as_officer=True).parts
+        assert [part.turnout.voted for part in parts] == [1, 1, 0]

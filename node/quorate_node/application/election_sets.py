@@ -23,8 +23,13 @@ class SetView(NamedTuple):
     unannounced: Sequence[str]
 
 
-def find_set(state: Elections, name: str, reader: Reader) -> SetView | None:
-    """Return the set of this name, or of this part. None if it is unknown or hidden."""
+def find_set(
+    state: Elections, name: str, reader: Reader, *, is_officer: bool = False
+) -> SetView | None:
+    """Return the set of this name, or of this part. None if it is unknown or hidden.
+
+    In lab mode officers read with tokens too, but a set has none until its first part is announced.
+    """
     election = state.elections.get(name)
     if election is None:
         election_set = state.sets.get(name)
@@ -39,8 +44,8 @@ def find_set(state: Elections, name: str, reader: Reader) -> SetView | None:
         for part_name in names
         if state.access(part_name).members_only
     }
-    is_public = bool(names) and not read_tokens
-    if not (reader.sees_all or is_public or any(map(reader.has, read_tokens.values()))):
+    needs_no_token = not read_tokens and (bool(names) or is_officer)
+    if not (reader.sees_all or needs_no_token or any(map(reader.has, read_tokens.values()))):
         return None
 
     views = [find(state, part_name, INSIDER) for part_name in names]

@@ -425,10 +425,12 @@ class Application(AdminApplication):
             lambda state: queries.find(state, name, reader), timeout_s
         )
 
-    async def find_set(self, name: str, timeout_s: float, reader: Reader) -> SetView | None:
+    async def find_set(
+        self, name: str, timeout_s: float, reader: Reader, *, is_officer: bool
+    ) -> SetView | None:
         """Return a set of elections by a linearizable read. Raises NotCommitted."""
         return await self._replica.read_latest(
-            lambda state: find_set(state, name, reader), timeout_s
+            lambda state: find_set(state, name, reader, is_officer=is_officer), timeout_s
         )
 
     async def closing_warnings(self, election_hash: bytes, *, is_open: bool) -> list[Message]:

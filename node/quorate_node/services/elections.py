@@ -550,10 +550,12 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
     @unary_rpc
     async def GetSet(self, request: pb.GetSetRequest, context: Context) -> pb.GetSetResponse:
         reader = self._officers.reader(context, request.read_token)
-        view = await self._application.find_set(request.name, call_timeout(context), reader)
+        is_officer = self._officers.has_role(context, REGISTRAR, OPERATOR)
+        view = await self._application.find_set(
+            request.name, call_timeout(context), reader, is_officer=is_officer
+        )
         if view is None:
             raise not_found("set of elections of that name")
-        is_officer = self._officers.has_role(context, REGISTRAR, OPERATOR)
         return pb.GetSetResponse(
             name=view.election_set.name,
             terms=view.election_set.terms.written,
