@@ -19,6 +19,7 @@ from quorate_common.data_format import DataFormat
 from quorate_office import sharing
 from quorate_office.elections import corrections
 from quorate_office.roll.members import remove_members
+from support.clubs.districts import Union
 from support.clubs.electorates import (
     PLAIN,
     USUAL,
@@ -73,6 +74,7 @@ def use_office(cluster: LocalCluster, office: Path) -> dict[str, dict[str, int]]
         results = {"chair": {"Ann": 1, "Ben": 0}}
         if cluster.status("n1").format >= DataFormat.V9:
             results |= write_in(client, office)
+            results |= hold_set(client, office)
             add_remark(client)
         remove_members(client, codes)  # so that they can be erased
     return results
@@ -87,6 +89,17 @@ def write_in(client: Client, office: Path) -> dict[str, dict[str, int]]:
     voter = client.voter_by_code(code=codes_of(client, office, "jury")["Ada Adler"])
     assert client.cast_vote("jury", [[["Zoë", 2]]], by=voter).outcome == CastBallotOutcome.COUNTED
     return {"jury": {"Zoë": 2}}
+
+
+def hold_set(client: Client, office: Path) -> dict[str, dict[str, int]]:
+    """Announce a set of elections, in which one member casts both ballots. Needs format 9."""
+    union = Union(client, office)
+    members = {"North": ["Nora Nord"], "South": ["Suse Sud"]}
+    union.enroll(members)
+    common, north, south = union.announce("congress")
+    union.vote_everywhere("congress", members["North"])
+    remove_members(client, [*members["North"], *members["South"]])
+    return {common: {"Ann": 1, "Ben": 0}, north: {"Nia": 1, "Ned": 0}, south: {"Sal": 0, "Sam": 0}}
 
 
 def add_remark(client: Client) -> None:
