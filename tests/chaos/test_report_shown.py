@@ -164,6 +164,7 @@ def test_what_the_document_says() -> None:
         "erased": 0,
         "rekey_races": 0,
         "decisions": 0,
+        "sets": 0,
         "paper_races": 0,
         "store_commits": 0,
         "sealed": {"held": 0, "final": 0, "ballots": 0},

@@ -317,7 +317,8 @@ def _check_interrupted_sets(report: FolderReport, client: Client, folder: Path) 
     """Report the sets that lack parts, and return their electorates. No repair drops those."""
     drafts = [written.name for written in unannounced_files(folder, ()).values() if written.is_set]
     electorate_ids = set[bytes]()
-    for election_set in interrupted_sets(client, client.list_elections(), drafts):
+    elections = client.list_elections(past_decisions=False)
+    for election_set in interrupted_sets(client, elections, drafts):
         report.problems.append(describe_interrupted(election_set))
         electorate_ids.update(part.electorate_id for part in election_set.terms.parts)
     return electorate_ids

@@ -46,10 +46,8 @@ _CALL_FIELDS = {
 
 
 @dataclass(frozen=True, kw_only=True)
-class CallPage(Page):
-    """The form that calls for nominations."""
-
-    template = "desk/nominations/call.html"
+class _CallFormPage(Page):
+    """A page with the form of a call's terms."""
 
     source: Source
     ballot: Ballot
@@ -59,12 +57,20 @@ class CallPage(Page):
     zone: str
     filled: FormFields
     errors: Sequence[FieldError]
-    annulled: Sequence[LiveCall] = ()
+
+
+@dataclass(frozen=True, kw_only=True)
+class CallPage(_CallFormPage):
+    """The form that calls for nominations."""
+
+    template = "desk/nominations/call.html"
+
+    annulled: Sequence[LiveCall]
     """The calls of annulled elections, which a draft can take over."""
 
 
 @dataclass(frozen=True, kw_only=True)
-class ListPage(CallPage):
+class ListPage(_CallFormPage):
     """A call's nominations, with the officer's next steps."""
 
     template = "desk/nominations/list.html"
