@@ -144,9 +144,8 @@ def merge_parts(name: str, terms: SetTerms, parts: Sequence[Election]) -> Electi
             getattr(whole, time_field).CopyFrom(getattr(leading, time_field))
     if leading.HasField("paper"):
         whole.paper.deadline.CopyFrom(leading.paper.deadline)
-        whole.paper.awaited = leading.state not in _RUNNING and any(
-            part.paper.awaited for part in parts
-        )
+        have_all_ended = leading.state not in _RUNNING
+        whole.paper.awaited = have_all_ended and any(part.paper.awaited for part in parts)
     if leading.HasField("restore"):
         whole.restore.CopyFrom(leading.restore)
     if all(part.HasField("delete_time") for part in parts):

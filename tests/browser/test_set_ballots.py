@@ -227,6 +227,16 @@ def test_last_page_offers_to_vote_again_only_if_that_is_allowed(council, union, 
 
 
 @extended
+@pytest.mark.parametrize("kind", [HELD])
+def test_link_gives_the_reason_once_if_all_ballots_are_annulled(congress, phone):
+    link = congress.link("Ada")
+    congress.annul(congress.name)
+    page = phone(link)
+    sees(page, "This election was annulled")
+    assert page.inner_text("main").count("A name was missing.") == 1
+
+
+@extended
 @both_kinds
 def test_link_says_why_only_the_members_own_district_is_annulled(congress, phone, kind):
     north = congress.north

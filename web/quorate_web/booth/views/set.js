@@ -53,9 +53,10 @@ export function positionLabel(definition) {
   return make("p", { class: "step" }, live(() => _("Ballot %(number)s of %(total)s", mine.position(ballot))));
 }
 
-/** Return why the member has fewer ballots than they were invited to. */
+/** Return why the member has fewer ballots than they were invited to. With none left, the page itself says why. */
 export function annulledNotes() {
-  return (visit?.mine.annulled ?? []).map(({ title, reason }) => {
+  if (!visit?.mine.ballots.length) return [];
+  return visit.mine.annulled.map(({ title, reason }) => {
     const annulled = withName(({ name }) => _("“%(title)s” is annulled.", { title: name }), () => title);
     return make("p", { class: "note" }, annulled, " ", localized("cast.because", { reason }));
   });
