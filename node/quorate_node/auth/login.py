@@ -11,6 +11,8 @@ of a read barrier.
 Rule 3: both success and failure follow a read barrier, because this node may lag behind the roll.
 Rule 4: a name is revealed only for the lookup key of that voter's code, which cannot be guessed.
 Rule 5: a code is looked up on the roll, and then in the announced electorates.
+Rule 6: a set's code is answered after a read barrier. A lagging node may know only some of the
+member's parts, and the client would derive no keys for the others.
 """
 
 import asyncio
@@ -171,10 +173,10 @@ class Authenticator:
         if len(lookup) != LOOKUP_BYTES:
             return None
         owner = await self._replica.read(query)
-        if owner is not None and _matches_name(owner.voter, typed_name):
+        if owner is not None and owner.my_set is None and _matches_name(owner.voter, typed_name):
             return owner
 
-        # This node may lag behind the roll, so look again after a barrier.
+        # This node may lag behind the roll or a set (rule 6), so look again after a barrier.
         await self._shared_barrier.wait(timeout_s)
         owner = await self._replica.read(query)
         if owner is not None and _matches_name(owner.voter, typed_name):

@@ -14,11 +14,15 @@ from quorate_node.auth.secrets import ClusterSecret
 from quorate_node.auth.tokens import TokenIssuer
 from quorate_node.errors import Refusal
 from quorate_proto.internal import command_pb2 as pb
+from quorate_proto.signing.encoding import from_base64
 from quorate_proto.signing.login import login_message
+from quorate_record.election_sets import Part, SetTerms
 from quorate_replication import Elections, NotCommitted, Replica
-from support.clubs.registrar import private
+from support.clubs.registrar import Registrar, private
 from support.fakes.lone_node import LoneNode, hidden_board
-from support.state.electorate_state import ID, Club, lookup_of
+from support.state import actions
+from support.state.electorate_state import ID, Club, announcing, entry, lookup_of
+from support.state.set_state import put_set
 
 NOON = 1_800_000_000_000_000
 KEY = Ed25519PrivateKey.from_private_bytes(bytes(32))
@@ -222,6 +226,33 @@ async def test_code_reveals_its_owner_unless_another_name_was_typed(lookup, type
     logins = LoneNode(hidden_board()).application.logins
     owner = await logins.find_by_code(lookup, typed_name, TIMEOUT_S)
     assert (owner is not None) == is_found
+
+
+@pytest.mark.usefixtures("no_batch_window")
+async def test_node_that_lags_behind_a_sets_last_part_still_names_it(monkeypatch):
+    north_id = b"n" * 16
+    definition = actions.define(actions.CHAIR, codes="election")
+    definition_hash = from_base64(actions.hash_of(definition))
+    common = Part("congress (all)", ID, definition_hash)
+    north = Part("congress (north)", north_id, definition_hash)
+    club = Club()
+    club.registrar = Registrar(electorate=north_id)
+    assert club.change(entry("ada", 7), names=["ada"]).is_acceptance
+    club.given(put_set("congress", SetTerms(b"s" * 16, "Congress", (common, north))))
+
+    def announce(part):
+        club.given(actions.draft(definition, part.name))
+        head = club.state.roll_of(part.electorate_id).log.head
+        club.given(announcing(definition, head, part.name, part.electorate_id))
+
+    async def catch_up(_timeout_s):
+        announce(north)
+
+    announce(common)
+    logins = LoneNode(club).application.logins
+    monkeypatch.setattr(logins, "_shared_barrier", SharedBarrier(catch_up))
+    owner = await logins.find_by_code(lookup_of("ada"), "", TIMEOUT_S)
+    assert list(owner.my_set.electorates) == [ID, north_id]
 
 
 @pytest.mark.usefixtures("no_batch_window")
