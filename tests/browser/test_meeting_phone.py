@@ -27,6 +27,17 @@ from support.pages.window import DESKTOP, Window
 from support.samples.informed import VERBATIM
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
+MARKS_BEATS_AS_BUSY = """
+    globalThis.isBusy = true;
+    globalThis.busyBeats = 0;
+    const decode = TextDecoder.prototype.decode;
+    TextDecoder.prototype.decode = function (...values) {
+        const text = decode.apply(this, values);
+        if (!isBusy || !text.includes("event: beat")) return text;
+        busyBeats++;
+        return text.replaceAll("beat\\ndata: {}", 'beat\\ndata: {"busy": true}');
+    };
+"""
 
 
 @pytest.fixture(scope="module")
@@ -109,6 +120,30 @@ def test_a_slow_ballot_says_so_and_its_first_try_still_counts(
     held[0].continue_()
     expect(page.locator(".ballot")).to_contain_text("The ballot is counted.")
     assert site.cast(vote) == 1
+    window.context.close()
+
+
+@pytest.mark.extended
+def test_a_ballot_waits_for_a_busy_server_before_it_is_repeated(
+    chromium: Browser, site: Council
+) -> None:
+    meeting, member = Assembly(site), site.someone()
+    meeting.admit(member)
+    window = Window(chromium, member.site_url)
+    page, held = window.page, []
+    page.add_init_script(MARKS_BEATS_AS_BUSY)
+    follow_link(page, meeting, member)
+    meeting.open()
+    page.route("**/meeting/cast?*", lambda route: held.append(route))  # noqa: PLW0108 - no builtin
+    page.get_by_label("Yes").check()
+    page.get_by_text("Cast my ballot").click()
+    page.evaluate("busyBeats = 0")
+    page.wait_for_function("() => busyBeats >= 5", timeout=60_000)  # they are 3 seconds apart
+    assert len(held) == 1
+    with page.expect_request("**/meeting/cast?*"):
+        page.evaluate("isBusy = false")
+    held[0].continue_()
+    expect(page.locator(".ballot")).to_contain_text("The ballot is counted.")
     window.context.close()
 
 

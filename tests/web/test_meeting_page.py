@@ -2,8 +2,10 @@
 
 import signal
 import time
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from pathlib import Path
+from threading import Event
 from urllib.parse import urlencode
 
 import pytest
@@ -290,3 +292,25 @@ def test_the_agenda_lists_an_item_without_a_vote(council: Council) -> None:
     assert council.office(lambda client: client.put_vote(meeting.name, VoteDraft("Report", ())))
     meeting.prepare()
     assert f"Report Without a vote {ROOF.text}" in meeting.enter(council.someone()).text
+
+
+@pytest.mark.extended
+def test_beats_say_busy_while_the_server_answers_many_ballots(council: Council) -> None:
+    meeting, member = Assembly(council), council.someone()
+    meeting.admit(member)
+    meeting.enter(member)
+    vote = meeting.open()
+    has_heard = Event()
+
+    def repeat_ballot() -> None:
+        while not has_heard.is_set():
+            stream.post("/meeting/cast", vote=vote, card=0, id=ID, q0=0)
+
+    with Stream(meeting, member) as stream, ThreadPoolExecutor() as pool:
+        assert stream.next("beat") == {}
+        for _ in range(8):
+            pool.submit(repeat_ballot)
+        try:
+            assert stream.next("beat", busy=True) == {"busy": True}
+        finally:
+            has_heard.set()

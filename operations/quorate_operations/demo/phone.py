@@ -3,7 +3,8 @@
 Rule 1: it speaks only HTTP, and makes the requests of the meeting page's script. It loads no
 pages or styles.
 Rule 2: after a broken connection, silence or an overloaded server it turns to the next server, with
-the timeouts and pauses of `meeting.js` and `meeting-stream.js`.
+the timeouts and pauses of `meeting.js` and `meeting-stream.js`. It waits for a server
+whose stream says that it is busy.
 Rule 3: it repeats a ballot with the same id, or the same sealed bytes, until there is an answer.
 """
 
@@ -39,6 +40,7 @@ SLOW_FORM_S = 8.0
 FIRST_BACKOFF_S = 0.2
 MAX_BACKOFF_S = 3.0
 RETRY_S = 0.25
+QUEUE_POLL_S = 1.0
 _SEED_BYTES = 32
 
 Cast = Callable[[], Awaitable[str]]
@@ -85,6 +87,7 @@ class Phone:
         self._meeting = meeting
         self._preferred = 0  # the index of the server that has the stream
         self._stream_failures = 0  # in a row
+        self._busy_server: int | None = None  # an index, as the last beat has said
         self._session = ""
         self._definition: Definition | None = None
         self._changed = asyncio.Event()
@@ -115,6 +118,7 @@ class Phone:
                 self.failures[f"stream: {reason}"] += 1
             except OSError as error:
                 self.failures[f"stream: {_reason(error)}"] += 1
+            self._busy_server = None
             self.failovers += 1
             self._preferred = (self._preferred + 1) % len(self.servers)
             await asyncio.sleep(_backoff_s(self._stream_failures))
@@ -201,7 +205,8 @@ class Phone:
     ) -> Response:
         """Repeat a request at one server after another, until one answers it.
 
-        The next try follows a failure, or `slow_s` without an answer. The oldest try stays open.
+        The next try follows a failure, or `slow_s` without an answer from a server that is not
+        busy. The oldest try stays open.
         """
         answer: asyncio.Future[Response] = asyncio.get_running_loop().create_future()
         first = self._preferred
@@ -210,14 +215,13 @@ class Phone:
         servers = self.anonymous if path.startswith("/sealed/") else self.servers
         try:
             while not answer.done():
-                server = servers[(first + failures) % len(servers)]
+                index = (first + failures) % len(servers)
+                server = servers[index]
                 attempts = [attempt for attempt in attempts if not attempt.done()]
                 timeout_s = slow_s if attempts else ANSWER_TIMEOUT_S
                 newest = asyncio.create_task(self._try(server, path, form, timeout_s, answer))
                 attempts.append(newest)
-                await asyncio.wait(
-                    (answer, newest), timeout=slow_s, return_when=asyncio.FIRST_COMPLETED
-                )
+                await self._wait_for_try(answer, newest, index, slow_s)
                 if answer.done():
                     break
                 self.failures["slow"] += 0 if newest.done() else 1
@@ -227,6 +231,20 @@ class Phone:
         finally:
             for attempt in attempts:
                 attempt.cancel()
+
+    async def _wait_for_try(
+        self,
+        answer: asyncio.Future[Response],
+        attempt: asyncio.Future[None],
+        index: int,
+        slow_s: float,
+    ) -> None:
+        """Wait until a try ends or is slow, as `pauseFor` in `back_off.js` decides that."""
+        futures: list[asyncio.Future[Any]] = [answer, attempt]
+        wait = partial(asyncio.wait, futures, return_when=asyncio.FIRST_COMPLETED)
+        done, _ = await wait(timeout=slow_s)
+        while not done and self._busy_server == index:
+            done, _ = await wait(timeout=QUEUE_POLL_S)
 
     async def _try(
         self,
@@ -272,6 +290,7 @@ class Phone:
             self._session = json.loads(data)["session"]
         elif name == b"beat":
             self._stream_failures = 0
+            self._busy_server = self._preferred if json.loads(data).get("busy") else None
         elif name == b"view":
             fields = json.loads(data)
             self.view = View(

@@ -44,6 +44,16 @@ async def test_oldest_request_goes_first_unless_it_is_late(queue, monkeypatch, l
     assert begun(waiting) == expected
 
 
+def test_server_is_busy_only_while_it_answers_many_ballots(queue, monkeypatch):
+    monkeypatch.setattr(admission, "BUSY_WITHIN_S", 3600)
+    for _ in range(admission.BUSY_BALLOTS):
+        assert not queue.is_busy
+        queue.note_answered_ballot()
+    assert queue.is_busy
+    monkeypatch.setattr(admission, "BUSY_WITHIN_S", 0)
+    assert not queue.is_busy
+
+
 async def test_a_request_that_hangs_loses_its_slot(queue, monkeypatch):
     monkeypatch.setattr(admission, "LEASE_S", 0)
     _, second = (queue.enter(Work.BALLOT) for _ in range(2))

@@ -10,15 +10,18 @@ Rule 2. A request waits once its body is complete, so a slow client holds no slo
 Rule 3. A waiting request is dropped when its client goes. One that has begun is never interrupted.
 Rule 4. The oldest request goes first. Once that has waited for LATE_S, the newest does (adaptive
         LIFO): otherwise each would get its turn just as its client gives up.
+Rule 5. A server that answers a crowd's ballots is *busy*. A meeting's phones are told so, and wait
+        for their turn: a second try would only lengthen the queue, which may be in a proxy.
 """
 
 import asyncio
 import time
-from collections import OrderedDict
+from collections import OrderedDict, deque
 from collections.abc import Collection
 from contextlib import suppress
 from dataclasses import dataclass, field
 from enum import Enum, auto
+from http import HTTPStatus
 from typing import TYPE_CHECKING
 
 from starlette.requests import ClientDisconnect
@@ -42,6 +45,8 @@ SLOTS_BEHIND_BALLOTS = {Work.PAGE: 4, Work.HANDSHAKE: 1}
 LEASE_S = 2.0
 LATE_S = 5.0
 """Pages may try another server after 8 seconds."""
+BUSY_BALLOTS = 100
+BUSY_WITHIN_S = 3.0
 
 Turn = asyncio.Future[bool]
 """Becomes True when a request may begin, and False if it is dropped."""
@@ -62,6 +67,17 @@ class AdmissionQueue:
 
     def __init__(self) -> None:
         self._lanes = {work: _Lane() for work in Work}
+        self._ballots_answered_at = deque[float](maxlen=BUSY_BALLOTS)
+
+    @property
+    def is_busy(self) -> bool:
+        """Whether it has answered BUSY_BALLOTS ballots in the last BUSY_WITHIN_S (rule 5)."""
+        times = self._ballots_answered_at
+        return len(times) == BUSY_BALLOTS and time.monotonic() - times[0] < BUSY_WITHIN_S
+
+    def note_answered_ballot(self) -> None:
+        """Count a ballot for `is_busy`."""
+        self._ballots_answered_at.append(time.monotonic())
 
     def enter(self, work: Work) -> Turn:
         """Queue a request. The caller must `leave`."""
@@ -168,6 +184,8 @@ class _Request:
         """Pass the response on, and free the slot when it starts."""
         if message["type"] == "http.response.start":
             self.leave()
+            if self.work is Work.BALLOT and message["status"] == HTTPStatus.OK:
+                self.queue.note_answered_ballot()
         await self.raw_send(message)
 
 

@@ -1,6 +1,6 @@
 // A member's page of a meeting: it follows the event stream, and sends its forms without leaving.
 // Once the stream has handed over the login, any web server will do: see views/meeting.py.
-import { backOff, HALL_MS, pause, SLOW_MS } from "/booth/api/back_off.js";
+import { backOff, HALL_MS, pause, setBusyServer, SLOW_MS } from "/booth/api/back_off.js";
 import { quickest } from "/booth/api/server_order.js";
 import { toHex } from "/booth/formats/bytes.js";
 import { rankByButtons } from "/booth/ranking.js";
@@ -109,11 +109,13 @@ async function hello({ session, voter, number, read_token = "", storage_key }) {
   moveToOwnName();
 }
 
-function beat() {
+function beat({ busy }) {
+  setBusyServer(busy ? server : "");
   nextStream = rotation();
 }
 
 async function lost(httpStatus) {
+  setBusyServer("");
   if (hasChangedHands() || [403, 409].includes(httpStatus)) return leave();
   if (httpStatus === 404) return location.assign(`${pageServer()}/meeting?${query}`);
   offlineTimer ||= setTimeout(showOffline, GRACE_MS);

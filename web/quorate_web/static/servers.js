@@ -1,5 +1,5 @@
 // The web servers of this site: finding one that answers, and leaving this one.
-import { pause } from "/booth/api/back_off.js";
+import { pauseFor } from "/booth/api/back_off.js";
 import { inTurn } from "/booth/api/server_order.js";
 import { onEachPage } from "/looks/page.js";
 
@@ -45,7 +45,7 @@ export class Tries {
       answer && answer.status < 502 ? { server, answer } : null,
     );
     if (!earlier) (this.kept = own).then((found) => found || this.forget(own));
-    const found = await Promise.race([own, pause(timeoutMs), earlier?.then((first) => first ?? own) ?? own]);
+    const found = await Promise.race([own, pauseFor(server, timeoutMs), earlier?.then((first) => first ?? own) ?? own]);
     if (found) this.kept = null;
     return found ?? null;
   }

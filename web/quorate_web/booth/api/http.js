@@ -9,7 +9,7 @@
  */
 
 import { readTokenOf } from "../voter/read_token.js";
-import { pause, SLOW_MS } from "./back_off.js";
+import { pauseFor, SLOW_MS } from "./back_off.js";
 import { inTurn } from "./server_order.js";
 
 const TIMEOUT_MS = 30_000; // a web server gives up on the nodes after 20 seconds
@@ -81,7 +81,7 @@ export async function withFailover(task, hedgeMs = usualHedgeMs) {
   const tries = [];
   for await (const { server } of inTurn(servers)) {
     if (!decided) tries.unshift(attempt(server));
-    await Promise.race([decision, tries[0], pause(hedgeMs)]);
+    await Promise.race([decision, tries[0], pauseFor(server, hedgeMs)]);
     if (decided) return decided;
   }
   await Promise.race([decision, Promise.all(tries)]);

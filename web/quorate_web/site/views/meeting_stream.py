@@ -13,6 +13,7 @@ from starlette.responses import JSONResponse, Response, StreamingResponse
 
 from quorate_client import QuorateError
 from quorate_proto.signing.encoding import to_base64
+from quorate_web.server.admission import AdmissionQueue
 from quorate_web.server.live_meetings import LiveMeeting, Snapshot
 from quorate_web.server.request import RequestContext
 from quorate_web.server.session import Session, encode_session, encode_value
@@ -35,6 +36,7 @@ from quorate_web.site.views.meeting_request import (
 RECHECK_S = 30.0
 """The least time between two checks by rule 3."""
 _BEAT = b"event: beat\ndata: {}\n\n"
+_BUSY_BEAT = b'event: beat\ndata: {"busy": true}\n\n'
 _STALE = b"event: stale\ndata: {}\n\n"
 
 
@@ -89,6 +91,7 @@ async def _stream(
     """Yield events whenever the phone is woken. If this returns, the phone connects again."""
     hello = _hello_event(ctx, session, member)
     sent = _SentEvents(ctx, member)
+    queue: AdmissionQueue = ctx.request.app.state.queue
     checked_at = time.monotonic()
     checked_version = ctx.client.feed_version
     with live.subscribe(member.mine.number) as phone:
@@ -103,7 +106,8 @@ async def _stream(
                 member.update(mine, snapshot)
 
             changes = sent.take_stale() if live.is_stale else sent.take_changes(snapshot)
-            yield hello + (b"".join(changes) or _BEAT)
+            beat = _BUSY_BEAT if queue.is_busy else _BEAT
+            yield hello + (b"".join(changes) or beat)
             hello = b""
 
             is_check_due = not changes and time.monotonic() - checked_at > RECHECK_S
