@@ -12,6 +12,7 @@ from quorate_common.sample_members import is_practice
 from quorate_counting.definition import Definition
 from quorate_counting.pitfalls import find_pitfalls
 from quorate_office.letters.mailing import under_way
+from quorate_office.mail.packing import room_to_gain
 from quorate_office.mail.queue import MailQueue
 from quorate_office.nomination_checks import draft_warnings
 from quorate_office.nomination_records import Source, SourceKind
@@ -68,6 +69,8 @@ def capacity_warnings(
             with MailQueue.open(folder) as queue:
                 due = sum(_outstanding_mails(client, directory, queue))
                 room = queue.room(mails + due, account.daily_limit) - due
+                if mails > room:
+                    room += room_to_gain(client, queue)
             warnings += _store_warnings(mails, max(room, 0))
     return warnings
 
@@ -162,11 +165,14 @@ def _pace_warnings(account: MailAccount, definition: Definition, mails: int) -> 
 
 
 def _expected_mails(voters: int, definition: Definition, *, is_sealed: bool) -> int:
-    """Estimate an election's mails: an invitation and the result for all, and one reminder."""
+    """Estimate an election's mails: an invitation for all, and one reminder.
+
+    The result is left out. By then voting has ended, so the others can be packed to make room.
+    """
     # Officers who see the voters remind only those who have not voted, taken to be half.
     reminds_all = is_sealed and not definition.officers_see_voters
     reminders = voters if reminds_all else voters // 2
-    return 2 * voters + reminders
+    return voters + reminders
 
 
 def _outstanding_mails(client: Client, directory: Directory, queue: MailQueue) -> Iterator[int]:
@@ -187,9 +193,9 @@ def _store_warnings(mails: int, room: int) -> Iterator[Message]:
     """Warn if a shared store, whose size the cluster limits, cannot record all mails."""
     if mails > room:
         text = (
-            f"the invitation, a reminder and the result are about {mails} e-mails, and the servers "
-            f"have room to record {room}; send fewer, or delete a finished election's e-mail "
-            "records on its page at the desk"
+            f"the invitation and a reminder are about {mails} e-mails, and the servers have room "
+            f"to record {room}; send fewer, or wait until a current election has ended; "
+            "`quorate mail pack ELECTION` makes room now"
         )
         yield Message(text, code="capacity-store", mails=mails, room=room)
 

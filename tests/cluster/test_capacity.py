@@ -71,13 +71,13 @@ def test_a_draft_warns_of_each_limit_that_is_too_low(
     capsys.readouterr()
     with Client("cluster") as client:
         used = client.read_records().used_bytes
-    needed = 2 * 25 * (queue.MAIL_BYTES + queue.HANDOVER_BYTES)  # with the earlier election
+    needed = 2 * 15 * (queue.MAIL_BYTES + queue.HANDOVER_BYTES)  # with the earlier election
     assert used > 10 * queue.HANDOVER_BYTES
     monkeypatch.setattr(queue, "MAX_STORE_BYTES", used + needed - short)
     monkeypatch.setattr(capacity, "MAX_ENTRIES", 20 - short)
     quorate("election", "draft", file)
     said = " ".join(capsys.readouterr().err.split())
-    for warning in ("only 9 more voters", "cannot send 10 invitations", "room to record 24"):
+    for warning in ("only 9 more voters", "cannot send 10 invitations", "room to record 14"):
         assert (warning in said) == bool(short), said
 
 
@@ -117,7 +117,7 @@ def test_a_batch_that_does_not_fit_stores_nothing(folder, monkeypatch):
         save(mail, "large", 3)  # the next batch takes their place
         leave_room(monkeypatch, 2 * queue.MAIL_BYTES)
         before = mail.batches()
-        with pytest.raises(LocalError, match="only 5 of these 6 e-mails; delete"):
+        with pytest.raises(LocalError, match="only 5 of these 6 e-mails; send again"):
             save(mail, "large", 6)
         assert mail.batches() == before
         save(mail, "large", 5)

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Generator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
-from datetime import UTC, datetime
+from datetime import UTC, datetime, tzinfo
 from pathlib import Path
 from typing import Annotated
 
@@ -275,6 +275,26 @@ def status(
     Example: quorate mail status board
     """
     mailer = options.mailer(may_ask=options.bounces is not None)
+    failure = _read_bounces(mailer, options)
+    batches = [(batch, mailer.deliveries(batch.id)) for batch in mailer.batches(election)]
+    link_requests = usage(mailer.folder)
+    zone = mailer.organisation.zone
+    if settings.json:
+        console.print_json(_status_json(batches, failure, link_requests, zone))
+        return
+    if link_requests.requests:
+        console.print_line(
+            f"links asked for at the portal in {COUNTED_DAYS} days: {link_requests.requests:,}; "
+            f"{mail.count_of(link_requests.sent, 'mail')} sent, {link_requests.waiting:,} waiting"
+        )
+    if not batches:
+        console.print_line(f"no mail has been sent with {options.codes_file}")
+    for batch, deliveries in batches:
+        _print_batch(batch, deliveries, zone, lists_everybody=everybody)
+
+
+def _read_bounces(mailer: Mailer, options: MailOptions) -> MailboxFailure | None:
+    """Read new bounces. Warn if that has failed, now or the last time, and return the failure."""
     try:
         mailer.read_bounces()
     except LocalError as error:
@@ -285,29 +305,17 @@ def status(
     failure = mailer.mailbox_failure()
     if failure:
         console.warn(f"{failure.problem} (last tried {format_time(failure.at)})")
-    batches = [(batch, mailer.deliveries(batch.id)) for batch in mailer.batches(election)]
-    link_requests = usage(mailer.folder)
-    if settings.json:
-        console.print_json(_status_json(batches, failure, link_requests))
-        return
-    if link_requests.requests:
-        console.print_line(
-            f"links asked for at the portal in {COUNTED_DAYS} days: {link_requests.requests:,}; "
-            f"{mail.count_of(link_requests.sent, 'mail')} sent, {link_requests.waiting:,} waiting"
-        )
-    if not batches:
-        console.print_line(f"no mail has been sent with {options.codes_file}")
-    for batch, deliveries in batches:
-        _print_batch(batch, deliveries, lists_everybody=everybody)
+    return failure
 
 
 def _status_json(
     batches: Sequence[tuple[Batch, Sequence[Delivery]]],
     failure: MailboxFailure | None,
     link_requests: Usage,
+    zone: tzinfo | None,
 ) -> dict[str, object]:
     document: dict[str, object] = {
-        "mails": [mail.batch_json(batch, deliveries) for batch, deliveries in batches],
+        "mails": [mail.batch_json(batch, deliveries, zone) for batch, deliveries in batches],
         "mailbox_failure": None,
     }
     if failure:
@@ -317,12 +325,14 @@ def _status_json(
     return document
 
 
-def _print_batch(batch: Batch, deliveries: Sequence[Delivery], *, lists_everybody: bool) -> None:
+def _print_batch(
+    batch: Batch, deliveries: Sequence[Delivery], zone: tzinfo | None, *, lists_everybody: bool
+) -> None:
     begun = format_time(datetime.fromtimestamp(batch.created, UTC))
     counts = mail.counts_line(batch.counts)
     console.print_line(f"{batch.election}: {batch.kind} of {begun}: {counts}")
     rows = [
-        (f"  {delivery.name}", delivery.address, mail.state_name(delivery.state), delivery.reply)
+        mail.delivery_cells(delivery, zone)
         for delivery in deliveries
         if lists_everybody or delivery.state not in {State.SENT, State.WAITING}
     ]
@@ -365,6 +375,31 @@ def schedule(  # noqa: PLR0913 - its options
     lines = [f"reminder: {format_time(time)}" for time in times] or ["no reminder is scheduled"]
     document = {"election": election, "reminders": [format_iso(time) for time in times]}
     console.print_result(document, *lines, as_json=settings.json)
+
+
+@app.command()
+@with_mail_options
+def pack(settings: Settings, options: MailOptions, election: Election) -> None:
+    """Shrink the record of an election's sent mail, to make room in a shared store.
+
+    It keeps who was sent which mail, on which day and to which address. Failed mail stays whole.
+    New bounces are read first, and later ones are ignored. The desk packs by itself 30 days after
+    the end, or sooner if new mail needs the room.
+
+    Example: quorate mail pack board
+    """
+    mailer = options.mailer(may_ask=options.bounces is not None)
+    if not mailer.batches(election):
+        raise LocalError(
+            f"this folder's queue has no mail of {election}; `quorate mail status` lists the names"
+        )
+    _read_bounces(mailer, options)
+    packed = mailer.pack(election)
+    if packed:
+        line = f"packed: {mail.count_of(packed, 'mail')} of {election}; later bounces are ignored"
+    else:
+        line = f"unchanged: {election} has no more mail to pack"
+    console.print_result({"election": election, "packed": packed}, line, as_json=settings.json)
 
 
 @app.command()

@@ -3,7 +3,7 @@
 import math
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from datetime import UTC, datetime
+from datetime import UTC, datetime, tzinfo
 
 from quorate_cli.output import console
 from quorate_cli.output.times import format_iso, format_time
@@ -104,7 +104,23 @@ def state_name(state: State) -> str:
     return "without an address" if state == State.NO_ADDRESS else state.value
 
 
-def batch_json(batch: Batch, deliveries: Sequence[Delivery]) -> dict[str, object]:
+def delivery_cells(delivery: Delivery, zone: tzinfo | None) -> tuple[str, ...]:
+    """Return a voter's row in a batch. Packed mail has its day in place of the server's reply."""
+    remark = delivery.reply
+    if delivery.is_packed and (day := _day_sent(delivery, zone)):
+        remark = f"on {day}"
+    return f"  {delivery.name}", delivery.address, state_name(delivery.state), remark
+
+
+def _day_sent(delivery: Delivery, zone: tzinfo | None) -> str | None:
+    if delivery.state != State.SENT:
+        return None
+    return datetime.fromtimestamp(delivery.changed, zone).date().isoformat()
+
+
+def batch_json(
+    batch: Batch, deliveries: Sequence[Delivery], zone: tzinfo | None = None
+) -> dict[str, object]:
     """Return a batch with each voter's state."""
     return {
         "election": batch.election,
@@ -120,6 +136,7 @@ def batch_json(batch: Batch, deliveries: Sequence[Delivery]) -> dict[str, object
                 "state": delivery.state.value,
                 "reply": delivery.reply,
                 "attempts": delivery.attempts,
+                "sent_on": _day_sent(delivery, zone),
             }
             for delivery in deliveries
         ],

@@ -28,6 +28,7 @@ _MAILINGS = Message(
 )
 _LOST = {
     **dict.fromkeys(("mail_batches", "mail_deliveries", "mail_handovers"), _MAIL),
+    **dict.fromkeys(("mail_packs", "mail_addressees", "mail_packed_handovers"), _MAIL),
     **dict.fromkeys(("code_lists", "codes", "erased_numbers", "intents"), _CODES),
     **dict.fromkeys(("meetings", "meeting_names"), _MEETINGS),
     **dict.fromkeys(("meeting_mailings", "meeting_editions"), _MAILINGS),

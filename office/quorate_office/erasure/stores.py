@@ -5,12 +5,14 @@ Rule 1. A table that declares a `person` column loses that person's rows. A code
 Rule 2. A table with personal data and no such column is emptied if its data is derived. Otherwise
         it is only searched.
 Rule 3. The store's copy of a document follows its file, which the officer may have cleaned.
+Rule 4. Packed mail names a person by number, so it is cleaned while the code list still has that.
 """
 
 from collections.abc import Collection, Iterable, Iterator
 from pathlib import Path
 from typing import Any
 
+from quorate_office.mail.queue import MailQueue
 from quorate_office.roll.credentials import CodeList
 from quorate_office.store.database import Store
 from quorate_office.store.released import Documents
@@ -64,11 +66,16 @@ class StoredPeople:
                 query = f"SELECT {', '.join(columns)} FROM {table.name} WHERE {condition}"
                 selected = store.query(query, values)
                 rows += [dict(zip(columns, row, strict=True)) for row in selected]
+            queue = MailQueue(store)
+            for index, mail in enumerate(queue.packs.deliveries(queue.batch_ids(), [login])):
+                rows.append(mail._asdict() | {"token": f"packed {index}"})  # mails count by token
         return rows
 
     def erase(self, login: str, *, keeps_number: bool = True) -> None:
         """Remove a person, also from `files`, and leave no trace of any deleted row."""
         with Store(self.folder) as store:
+            queue = MailQueue(store)
+            queue.packs.remove(queue.batch_ids(), [login])  # rule 4
             for path in sorted(self.files):
                 CodeList(path, live=True, store=store).erase(login, keeps_number=keeps_number)
             with store.transaction():

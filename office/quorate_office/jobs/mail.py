@@ -14,7 +14,7 @@ Rule 4. A run stays at the desk where it began. Any other desk that has the acco
 import logging
 import time
 from collections.abc import Callable, Collection, Generator, Iterable, Mapping
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
@@ -34,6 +34,7 @@ from quorate_office.mail.link_requests import send_requested
 from quorate_office.mail.mailer import Mailer, Request, describe_reason
 from quorate_office.mail.meeting_mail import find_topic
 from quorate_office.mail.microsoft import keep_alive
+from quorate_office.mail.packing import BOUNCE_WINDOW_S, pack_old_mail
 from quorate_office.mail.queue import Kind, MailQueue, new_token
 from quorate_office.mail.reminders import note_due_reminder
 from quorate_office.mail.runs import Note, Runs
@@ -46,8 +47,7 @@ POLL_S = 30
 REQUESTS_POLL_S = 3
 AUTOMATIC_POLL_S = 5
 BOUNCE_POLL_S = 600
-BOUNCE_WINDOW_S = 7 * 86_400
-"""Bounces are looked for this long after a batch began."""
+PACK_POLL_S = 600
 SIGN_IN_POLL_S = 3600
 RETRY_S = 2
 WATCH_S = 1
@@ -208,13 +208,14 @@ class BackgroundSender:
     def schedule(self) -> None:
         """Start the jobs that continue noted runs, and those that the lease "jobs" guards.
 
-        These begin reminders and the mail of decisions, read bounces, send requested links and keep
-        a sign-in to Microsoft alive. They need `Runner.compete`.
+        These begin reminders and the mail of decisions, read bounces, pack old mail, send requested
+        links and keep a sign-in to Microsoft alive. They need `Runner.compete`.
         """
         self._jobs.every("noted mail", WATCH_S, self._watch)
         self._jobs.every("reminders", POLL_S, self._remind, exclusive=True)
         self._jobs.every("decisions", AUTOMATIC_POLL_S, self.note_automatic_mail, exclusive=True)
         self._jobs.every("bounces", BOUNCE_POLL_S, self._read_bounces, exclusive=True)
+        self._jobs.every("packing", PACK_POLL_S, self._pack, exclusive=True)
         requested = partial(send_requested, self._folder, self._connect, lambda: self._mailer([]))
         self._jobs.every("requested links", REQUESTS_POLL_S, requested, exclusive=True)
         renew = partial(keep_alive, self._folder)
@@ -291,6 +292,11 @@ class BackgroundSender:
             last_batch_time = queue.last_batch_time()
         if last_batch_time > time.time() - BOUNCE_WINDOW_S:
             sharing.retrying(mailer.read_bounces)
+
+    def _pack(self) -> None:
+        zone = self._mailer([]).organisation.zone
+        with self._connect() as client, suppress(BusyError):  # the next turn tries again
+            pack_old_mail(client, self._folder, zone)
 
     def _begin(self, run: Run) -> Run:
         self._runs = self._runs | {run.id: run}

@@ -133,7 +133,8 @@ class NominationJob:
                 def save() -> tuple[int, list[Delivery]]:
                     queue.recover(time.time())
                     deliveries = plan(mailing.stored_deliveries(queue, call, kind))
-                    return mailing.save_plan(queue, call, kind, deliveries), deliveries
+                    zone = mailer.organisation.zone
+                    return mailing.save_plan(queue, live, kind, deliveries, zone), deliveries
 
                 batch, planned = sharing.retrying(save)
                 pending = list(filter(_is_due, planned))

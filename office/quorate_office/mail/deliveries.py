@@ -84,11 +84,11 @@ class Delivery(NamedTuple):
         name: the display name.
         address: the e-mail address, or empty.
         code_hash: a short hash of the code in the mail, or empty.
-        token: the random part of the Message-ID.
+        token: the random part of the Message-ID, or empty once the delivery is packed.
         state: where the mail stands.
         reply: the server's last reply, or the reason of a bounce.
         attempts: how often sending was tried.
-        changed: the Unix time at which the state last changed.
+        changed: the Unix time at which the state last changed. Packing keeps only its day.
     """
 
     voter: str
@@ -100,6 +100,11 @@ class Delivery(NamedTuple):
     reply: str = ""
     attempts: int = 0
     changed: float = 0.0
+
+    @property
+    def is_packed(self) -> bool:
+        """Whether only its essentials are kept; see `packs`."""
+        return not self.token
 
 
 def new_token() -> str:

@@ -58,6 +58,7 @@ from quorate_office.mail.ledger import (
 from quorate_office.mail.message import Mail, logo_part
 from quorate_office.mail.outbox import Outbox
 from quorate_office.mail.pacing import Pacer, estimate_s
+from quorate_office.mail.packing import make_room, pack_election
 from quorate_office.mail.planner import Plan as Plan
 from quorate_office.mail.planner import Planner
 from quorate_office.mail.planner import Request as Request
@@ -330,6 +331,14 @@ class Mailer(Carrier, Reminders, Tracking):
         self.outbox(election).clear()
         return had_mail
 
+    def pack(self, election: str) -> int:
+        """Shrink the record of an election's sent mail, and return the number of deliveries.
+
+        It keeps who was sent which kind of mail, on which day, and to which address. Failed and
+        unsent mail stays whole. Later bounces are ignored.
+        """
+        return pack_election(self._folder, election, self.organisation.zone)
+
     def _code_list(self) -> CodeList:
         codes = open_codes(self.codes)
         if not codes.exists:
@@ -450,7 +459,7 @@ class Mailer(Carrier, Reminders, Tracking):
         with only_sender(self._folder), MailQueue.open(self._folder) as queue:
             try:
                 plan, saved_batch = sharing.retrying(
-                    partial(self._save_plan, queue, request, audience, batch, run)
+                    partial(self._save_plan, queue, request, voters, batch, run)
                 )
             except PausedError:
                 return Ending.STOPPED, batch or 0
@@ -486,9 +495,10 @@ class Mailer(Carrier, Reminders, Tracking):
         return Writer(book, audience.letters, self._sender(audience.election), composer_in)
 
     def _save_plan(
-        self, queue: MailQueue, request: Request, audience: Audience, batch: int | None, run: str
+        self, queue: MailQueue, request: Request, voters: _Voters, batch: int | None, run: str
     ) -> tuple[Plan, int]:
         """Plan and store the batch. Call it as the only sender. Raises PausedError too."""
+        audience, book = voters
         name = audience.election.name
         kind = request.kind
         now = time.time()
@@ -524,6 +534,9 @@ class Mailer(Carrier, Reminders, Tracking):
             now=now,
             only=audience.only,
             also=begin,
+            make_room=partial(
+                make_room, book.directory.client, queue, self.organisation.zone, spared=plan.batch
+            ),
         )
         return plan, saved_batch
 

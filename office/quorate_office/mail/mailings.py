@@ -20,7 +20,8 @@ from quorate_client import Client, Meeting, MeetingState
 from quorate_office.letters.editions import Edition
 from quorate_office.letters.mailing import local_time
 from quorate_office.letters.recipients import printed_numbers
-from quorate_office.mail.deliveries import Kind
+from quorate_office.mail.deliveries import Kind, State
+from quorate_office.mail.packs import Packs
 from quorate_office.store.database import Store
 from quorate_office.store.locks import retrying
 from quorate_office.store.schema.mail import CATEGORY_OF
@@ -169,7 +170,7 @@ class Mailings:
             "WHERE (election, kind, identity) = (?, 'invitation', ?) ORDER BY id",
             (self._name, identity),
         )
-        mailed = [(batch, created, self._in_states(batch, "sent")) for batch, created in batches]
+        mailed = [(batch, created, self._sent(batch)) for batch, created in batches]
         printed = printed_numbers(self._store, self._name, identity)
         if not printed and not any(numbers for _, _, numbers in mailed):
             return
@@ -212,7 +213,11 @@ class Mailings:
 
     def _handed_over(self, batch: int, numbers: Collection[int]) -> frozenset[int]:
         rows = self._store.query(_HANDED_OVER, (json.dumps(list(numbers)), batch))
-        return frozenset(number for (number,) in rows)
+        packed = Packs(self._store).numbers(batch, State.SENT).intersection(numbers)
+        return frozenset(number for (number,) in rows) | packed
+
+    def _sent(self, batch: int) -> set[int]:
+        return self._in_states(batch, "sent") | Packs(self._store).numbers(batch, State.SENT)
 
     def _in_states(self, batch: int, *states: str) -> set[int]:
         """Return the numbers of a batch's members in some states of one category."""

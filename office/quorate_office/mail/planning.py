@@ -4,6 +4,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from hashlib import sha256
 
 from quorate_client.errors import LocalError
+from quorate_office.mail.packs import short_code_hash
 from quorate_office.mail.queue import (
     FAILED,
     PENDING,
@@ -34,7 +35,10 @@ def is_reminder_over(reminder: Mapping[State, int], last_sent: float, now: float
 
 def is_up_to_date(delivery: Delivery, letter: Letter, kind: Kind) -> bool:
     """Return whether a delivery has the voter's present address and code."""
-    return delivery.address == letter.email and delivery.code_hash == _code_hash(letter, kind)
+    code_hash = _code_hash(letter, kind)
+    if delivery.is_packed:
+        code_hash = short_code_hash(code_hash)
+    return delivery.address == letter.email and delivery.code_hash == code_hash
 
 
 def reconcile(

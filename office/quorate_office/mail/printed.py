@@ -17,6 +17,7 @@ from quorate_office.mail.annulment_mail import CANCELLATION_LETTERS
 from quorate_office.mail.audience import identity_of
 from quorate_office.mail.mailings import Mailings
 from quorate_office.mail.meeting_mail import MeetingMail
+from quorate_office.mail.packs import Packs
 from quorate_office.mail.queue import Batch, Kind, State
 from quorate_office.store.database import Store
 from quorate_office.store.locks import retrying
@@ -24,12 +25,16 @@ from quorate_office.store.schema.mail import CATEGORY_OF
 from quorate_proto.v1.election_pb2 import Election
 
 _NUMBERS_PER_ROW = 50_000  # in a shared store, a row must fit into one record of the cluster
-_UNREACHED = """SELECT number FROM mail_deliveries d CROSS JOIN members m ON m.login = d.voter
-    WHERE batch = ? AND category IN (?, ?) AND m.voter IS NOT NULL AND +email = address
-    AND NOT (? AND EXISTS (
+_UNREACHED = """SELECT number FROM (
+        SELECT m.* FROM mail_deliveries d CROSS JOIN members m ON m.login = d.voter
+        WHERE batch = ? AND category IN (?, ?) AND +email = address
+        UNION ALL SELECT m.* FROM json_each(?) CROSS JOIN members m ON number = value
+        WHERE +email = ''
+    ) m WHERE m.voter IS NOT NULL AND NOT (? AND EXISTS (
         SELECT 1 FROM member_accounts a WHERE a.login = m.login AND +account_key != ''))"""
 """The roll numbers of a batch's members in two categories, whose address has not changed since.
 
+The list has the packed ones without an address.
 The last parameter leaves out those who have an account to sign in with.
 """
 
@@ -93,4 +98,6 @@ def count_due_letters(folder: Path, meeting: Election, batch: Batch) -> int:
 
 def _unreached(store: Store, batch: Batch, *, signs_in: bool) -> set[int]:
     categories = (CATEGORY_OF[State.NO_ADDRESS], CATEGORY_OF[State.REFUSED])
-    return {number for (number,) in store.query(_UNREACHED, (batch.id, *categories, signs_in))}
+    packed = json.dumps(list(Packs(store).numbers(batch.id, State.NO_ADDRESS)))
+    rows = store.query(_UNREACHED, (batch.id, *categories, packed, signs_in))
+    return {number for (number,) in rows}

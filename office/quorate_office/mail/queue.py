@@ -11,14 +11,17 @@ Rule 3. The queue holds no codes, only a short hash that shows when one has chan
 Rule 4. One sender at a time holds the lock; see `locking`. Anyone may read meanwhile.
 Rule 5. The store copies an earlier release's queue when it is created. That file stays, and is
         opened again only to erase from it; see `released_queue`.
+Rule 6. Packed deliveries are read, counted and replaced like the others; see `packs`.
 """
 
 import json
 import os
 import sqlite3
+import time
 from collections import Counter
 from collections.abc import Callable, Collection, Generator, Iterable, Sequence
 from contextlib import contextmanager
+from datetime import tzinfo
 from itertools import islice
 from pathlib import Path
 from typing import NamedTuple, Self
@@ -38,9 +41,11 @@ from quorate_office.mail.deliveries import (
     new_token,
     parse_deliveries,
 )
+from quorate_office.mail.packs import ENTRIES_PER_PACK, HAS_PACKABLE, PACKED_STATES, Packs
 from quorate_office.mail.released_queue import open_queue
 from quorate_office.organisation.mail_account import KEPT_HANDOVERS
 from quorate_office.store.database import Store
+from quorate_office.store.locks import retrying
 from quorate_office.store.replication.connection import connection_of
 from quorate_office.store.schema.mail import (
     CATEGORIES,
@@ -73,17 +78,24 @@ __all__ = [
 
 DAY_S = 86_400
 SAVED_AT_ONCE = 2000
-# What their records take of a shared store's quota. They are padded to 512 and 256 bytes.
+# What their records take of a shared store's quota. They are padded to 512, 256 and 2,048 bytes.
 MAIL_BYTES = 812
 HANDOVER_BYTES = 556
+PACK_BYTES = 2348
 _SELECT = f"SELECT {DELIVERY_COLUMNS} FROM mail_deliveries"
 _ELECTION_TABLES = ("batches", "words", "reminders", "automatic", "runs", "problems", "marks")
 _MAX_SEARCH_WORDS = 20
 _IN_LIST = "IN (SELECT value FROM json_each(?))"
 _CATEGORY_NUMBERS = {name: number for number, name in enumerate(CATEGORIES)}
+_WHOLE_CATEGORIES = ("failed", "pending")
+"""Their deliveries are never packed."""
 _INSERT_HANDOVER = "INSERT INTO mail_handovers VALUES (?)"
 _REUSE_HANDOVER = """UPDATE mail_handovers SET at = ?
     WHERE rowid = (SELECT rowid FROM mail_handovers ORDER BY at LIMIT 1)"""
+_PACK_HANDOVERS = """INSERT INTO mail_packed_handovers
+    SELECT CAST(at / 60 AS INTEGER) * 60 + 60, count(*) FROM mail_handovers WHERE at > ? GROUP BY 1
+    ON CONFLICT DO UPDATE SET mails = mails + excluded.mails"""
+"""A time is rounded up, so that the account's limits hold."""
 _FORGET_READERS = "UPDATE meeting_mailings SET readers = '' WHERE name = ? AND readers != ''"
 _UPSERT = """
     INSERT INTO mail_deliveries VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12)
@@ -105,6 +117,7 @@ class MailQueue:
 
     def __init__(self, store: Store) -> None:
         self.store = store
+        self.packs = Packs(store)
 
     @classmethod
     @contextmanager
@@ -116,11 +129,16 @@ class MailQueue:
 
     def batches(self, election: str | None = None) -> list[Batch]:
         """Return the batches of one election or of all, oldest first."""
-        rows = self.store.query(
-            "SELECT id, election, kind, identity, created FROM mail_batches "
-            "WHERE ?1 IS NULL OR election = ?1 ORDER BY id",
-            (election,),
-        )
+        return self._batches_where("?1 IS NULL OR election = ?1", (election,))
+
+    def unpacked_batches(self) -> list[Batch]:
+        """Return the batches that have deliveries to pack, oldest first."""
+        return self._batches_where(HAS_PACKABLE)
+
+    def _batches_where(self, condition: str, values: Sequence[object] = ()) -> list[Batch]:
+        columns = "id, election, kind, identity, created"
+        query = f"SELECT {columns} FROM mail_batches WHERE {condition} ORDER BY id"
+        rows = self.store.query(query, values)
         return [
             Batch(batch, name, Kind(kind), identity, created, self.counts(batch))
             for batch, name, kind, identity, created in rows
@@ -159,7 +177,14 @@ class MailQueue:
         return max((changed for (changed,) in rows), default=0.0)
 
     def deliveries(self, batch: int, only: Collection[str] | None = None) -> list[Delivery]:
-        """Return a batch's deliveries to all or some voters, in the order in which they joined."""
+        """Return a batch's deliveries to all or some voters, in the order in which they joined.
+
+        The packed ones come first.
+        """
+        with self.store.reading():
+            return self.packs.deliveries([batch], only) + self._whole_deliveries(batch, only)
+
+    def _whole_deliveries(self, batch: int, only: Collection[str] | None) -> list[Delivery]:
         if only is None:
             return parse_deliveries(
                 self.store.query(f"{_SELECT} WHERE batch = ? ORDER BY rowid", (batch,))
@@ -171,7 +196,9 @@ class MailQueue:
     def voters(self, batch: int) -> list[str]:
         """Return the login ids in a batch."""
         query = "SELECT voter FROM mail_deliveries WHERE batch = ?"
-        return [voter for (voter,) in self.store.query(query, (batch,))]
+        with self.store.reading():
+            packed = [delivery.voter for delivery in self.packs.deliveries([batch])]
+            return packed + [voter for (voter,) in self.store.query(query, (batch,))]
 
     def troubled_deliveries(
         self, batches: Sequence[int], only: Collection[str] | None = None
@@ -183,7 +210,9 @@ class MailQueue:
         # The `+` keeps SQLite from using the batch's index, so it looks up only these voters.
         query = f"{_SELECT} WHERE voter {_IN_LIST} AND +batch {_IN_LIST} ORDER BY batch, rowid"
         values = (json.dumps(list(voters)), json.dumps(list(batches)))
-        return parse_deliveries(self.store.query(query, values))
+        with self.store.reading():
+            packed = self.packs.deliveries(batches, voters)
+            return packed + parse_deliveries(self.store.query(query, values))
 
     def _troubled_voters(self, batches: Sequence[int]) -> set[str]:
         states = json.dumps([*FAILED, State.DEFERRED])
@@ -206,8 +235,12 @@ class MailQueue:
     ) -> Listing:
         """Return a page of a batch, with `added` in place of the `hidden` voters' deliveries."""
         words = name_key(search.text).split()[:_MAX_SEARCH_WORDS]
-        query, values = _listing_query(batch, words, search.category, hidden, added)
+        hidden = set(hidden)
         with self.store.reading():
+            packed = [] if search.category in _WHOLE_CATEGORIES else self.packs.deliveries([batch])
+            without_row = [delivery for delivery in packed if delivery.voter not in hidden]
+            without_row += added
+            query, values = _listing_query(batch, words, search.category, hidden, without_row)
             page_query = f"{query} ORDER BY 1, 2, 3 LIMIT ? OFFSET ?"
             page = self.store.query(page_query, (*values, search.limit, search.offset))
             # Counting the matches reads the whole batch, so it is the last resort.
@@ -221,7 +254,7 @@ class MailQueue:
                 counts -= Counter(delivery.state for delivery in self.deliveries(batch, hidden))
                 total = _count_in_category(counts, search.category)
             voters = [voter for _, _, voter in page]
-            deliveries = (*self.deliveries(batch, voters), *added)
+            deliveries = (*self._whole_deliveries(batch, voters), *without_row)
         by_voter = {delivery.voter: delivery for delivery in deliveries}
         return Listing([by_voter[voter] for voter in voters], total)
 
@@ -233,8 +266,34 @@ class MailQueue:
         free_bytes = MAX_STORE_BYTES - connection_of(self.store.folder).read_head().used_bytes
         return max(free_bytes - new_handovers * HANDOVER_BYTES, 0) // MAIL_BYTES
 
+    def room_after_packing(self, batches: Sequence[int]) -> int:
+        """Return how many more deliveries a shared store takes, at least, once these are packed."""
+        freed_bytes = 0
+        for batch in batches:
+            mails = self.packs.count_packable(batch)
+            packs = mails // ENTRIES_PER_PACK + len(PACKED_STATES)
+            freed_bytes += max(mails * MAIL_BYTES - packs * PACK_BYTES, 0)
+        return freed_bytes // MAIL_BYTES
+
+    def pack(self, batches: Sequence[int], zone: tzinfo | None) -> int:
+        """Pack some batches, and return the number of deliveries. Call it as the only sender."""
+        packed = sum(self.packs.pack(batch, zone) for batch in batches)
+        if packed:
+            retrying(self._pack_handovers)
+            retrying(self.packs.drop_unused_addressees)
+        return packed
+
+    def _pack_handovers(self) -> None:
+        day_ago = time.time() - DAY_S
+        with self.store.transaction() as database:
+            database.execute(_PACK_HANDOVERS, (day_ago,))
+            database.execute("DELETE FROM mail_handovers")
+            database.execute("DELETE FROM mail_packed_handovers WHERE at <= ?", (day_ago,))
+
     def _count_deliveries(self) -> int:
-        return sum(mails for (mails,) in self.store.query("SELECT mails FROM mail_counts"))
+        """Return the number of whole deliveries."""
+        [(count,)] = self.store.query("SELECT count(*) FROM mail_deliveries")
+        return int(count)
 
     def save(  # noqa: PLR0913 - a batch has that many parts
         self,
@@ -247,17 +306,21 @@ class MailQueue:
         now: float,
         only: Collection[str] | None = None,
         also: Callable[[], None] = lambda: None,
+        make_room: Callable[[int], None] = lambda _: None,
     ) -> int:
         """Replace a batch's deliveries, or those to `only`, and return its id. None begins a batch.
 
         A new batch ends the earlier ones of its kind. It also drops the batches of an earlier
         election of the same name, and a new reminder takes those that are due off the schedule.
-        `also` is called in the same transaction.
+        `also` is called in the same transaction. In a shared store, `make_room` is called before,
+        with the number of deliveries to store.
 
         New deliveries are stored in parts, so that they hold up neither the desk nor the nodes.
         After an interruption, the next plan adds the rest. None is stored unless all will fit.
         """
         changed, new, removed_voters = self._compare(batch, deliveries, only)
+        if self.store.is_shared and (new or changed):
+            make_room(len(new) + len(changed))
         rows = ((*delivery, *_sort_key(delivery)) for delivery in changed + new)
         first_part = list(islice(rows, len(changed) + SAVED_AT_ONCE))
         # A single part needs no check, since its transaction fails as a whole.
@@ -273,6 +336,7 @@ class MailQueue:
                 "DELETE FROM mail_deliveries WHERE batch = ? AND voter = ?",
                 ((batch, voter) for voter in removed_voters),
             )
+            self.packs.remove([batch], [*removed_voters, *(mail.voter for mail in changed)])
             if needs_room_check:  # only now, since the deletions above make room
                 _check_room(mails=len(new), room=capacity - self._count_deliveries())
             database.executemany(_UPSERT, ((batch, *row) for row in first_part))
@@ -292,7 +356,7 @@ class MailQueue:
             former = stored.pop(delivery.voter, None)
             if former is None:
                 new.append(delivery)
-            elif former != delivery:
+            elif former != delivery and not delivery.is_packed:  # packs have no names to correct
                 changed.append(delivery)
         return _Changes(changed, new, removed_voters=list(stored))
 
@@ -354,7 +418,8 @@ class MailQueue:
                 "(SELECT batch FROM mail_counts WHERE state = ?2 AND mails)",
                 (State.UNKNOWN, State.SENDING),
             )
-            database.execute("DELETE FROM mail_handovers WHERE at <= ?", (now - DAY_S,))
+            for table in ("mail_handovers", "mail_packed_handovers"):
+                database.execute(f"DELETE FROM {table} WHERE at <= ?", (now - DAY_S,))
 
     def mark_refused(self, token: str, reply: str) -> None:
         """Record that the address is to blame for the last attempt's failure."""
@@ -411,8 +476,13 @@ class MailQueue:
         query = (
             "SELECT min(at, ?1) FROM mail_handovers WHERE at > ?1 - ?2 ORDER BY at DESC LIMIT ?3"
         )
-        latest_first = self.store.query(query, (now, DAY_S, most))
-        return [handed_over_at for (handed_over_at,) in reversed(latest_first)]
+        packed_query = "SELECT min(at, ?1), mails FROM mail_packed_handovers WHERE at > ?1 - ?2"
+        with self.store.reading():
+            times = [handed_at for (handed_at,) in self.store.query(query, (now, DAY_S, most))]
+            for handed_at, mails in self.store.query(packed_query, (now, DAY_S)):
+                times += [handed_at] * mails
+        times.sort()
+        return times if most < 0 else times[max(len(times) - most, 0) :]
 
     def words(self, election: str, kind: Kind) -> tuple[str, str]:
         """Return the stored subject and text of a mail; both may be empty."""
@@ -449,6 +519,7 @@ class MailQueue:
             # A meeting's minutes keep the date and the count of each mailing.
             erased += database.execute(_FORGET_READERS, (election,)).rowcount
             database.execute("DELETE FROM meeting_editions WHERE name = ?", (election,))
+            self.packs.drop_unused_addressees()
         self.store.scrub()
         with open_queue((self.store.folder / RELEASED_QUEUE).parent) as released:
             released.forget(election)
@@ -456,7 +527,8 @@ class MailQueue:
 
     def deliveries_to(self, voter: str) -> list[Delivery]:
         """Return a voter's deliveries in all batches."""
-        return parse_deliveries(self.store.query(f"{_SELECT} WHERE voter = ?", (voter,)))
+        whole = parse_deliveries(self.store.query(f"{_SELECT} WHERE voter = ?", (voter,)))
+        return self.packs.deliveries(self.batch_ids(), [voter]) + whole
 
     def all_words(self) -> list[str]:
         """Return every stored subject and text."""
@@ -533,8 +605,9 @@ def _begin_batch(
 def _check_room(*, mails: int, room: int) -> None:
     if mails > room:
         problem = (
-            f"the servers have room to record only {room} of these {mails} e-mails; delete "
-            "a finished election's e-mail records on its page at the desk, and send again"
+            f"the servers have room to record only {room} of these {mails} e-mails; send "
+            "again when a current election has ended, or print letters; "
+            "`quorate mail pack ELECTION` makes room now"
         )
         raise local_error(problem, code="mail-no-room", mails=mails, room=room)
 

@@ -8,10 +8,13 @@ loses none.
 
 import time
 from collections.abc import Iterable, Mapping, Sequence
+from datetime import tzinfo
+from functools import partial
 from typing import NamedTuple
 
 from quorate_client import LocalError
 from quorate_common.address import is_local_url
+from quorate_office.mail.packing import make_room
 from quorate_office.mail.queue import PENDING, Delivery, Kind, MailQueue, State, new_token
 from quorate_office.mail.runs import Runs
 from quorate_office.nomination_records import Call, short_digest
@@ -114,13 +117,22 @@ def _delivery(member: Member, portal: str, old: Delivery | None, facts: Iterable
     return Delivery(member.login_id, member.display_name, address, told, new_token(), state)
 
 
-def save_plan(queue: MailQueue, call: Call, kind: Kind, deliveries: Sequence[Delivery]) -> int:
+def save_plan(
+    queue: MailQueue,
+    live: LiveCall,
+    kind: Kind,
+    deliveries: Sequence[Delivery],
+    zone: tzinfo | None,
+) -> int:
     """Store one batch's deliveries, and return its id. Call it as the only sender."""
+    call = live.call
+    batch = _batch_of(queue, call, kind)
     return queue.save(
-        _batch_of(queue, call, kind),
+        batch,
         deliveries,
         election=call.mail_name,
         kind=kind,
         identity=call.mail_name,
         now=time.time(),
+        make_room=partial(make_room, live.directory.client, queue, zone, spared=batch),
     )

@@ -28,6 +28,7 @@ from quorate_office.disclosures import record_disclosure
 from quorate_office.roll.codes_file import ALL_COLUMNS, COLUMNS, Letter, format_codes, parse_codes
 from quorate_office.roll.csv_table import MAX_BYTES
 from quorate_office.store.database import Store
+from quorate_office.store.schema.mail import KEEP_ADDRESSEE
 from quorate_office.store.schema.members import OWN_LIST
 
 # ruff: noqa: S608 - only constants are put into statements
@@ -128,7 +129,7 @@ class StoredCodes:
             SELECT 1 FROM erased_numbers WHERE list = ?1 AND is_listed LIMIT 1 OFFSET ?2"""
         return bool(self.store.query(sql, (self.name, more_than)))
 
-    def change(self, letters: Collection[Letter], drop: Iterable[str] = ()) -> None:
+    def change(self, letters: Collection[Letter], drop: Collection[str] = ()) -> None:
         """Add or replace entries, and delete others by login id."""
         with self.store.transaction() as database:
             status = self.status
@@ -317,10 +318,14 @@ class StoredCodes:
     def _put(
         self,
         database: sqlite3.Connection,
-        letters: Iterable[Letter],
-        drop: Iterable[str],
+        letters: Collection[Letter],
+        drop: Collection[str],
         revision: int,
     ) -> None:
+        if self.store.query("SELECT 1 FROM mail_packs LIMIT 1"):
+            changed = ((letter.name, self.name, letter.number, letter.email) for letter in letters)
+            database.executemany(KEEP_ADDRESSEE, changed)
+            database.executemany(KEEP_ADDRESSEE, ((login, self.name, None, None) for login in drop))
         sql = "DELETE FROM codes WHERE login = ? AND list = ?"
         database.executemany(sql, ((login, self.name) for login in drop))
         # Unlike REPLACE, an update keeps the row id, and so the entry's place in the file.

@@ -95,6 +95,6 @@ def over_quota() -> LocalError:
     """Return the error for a commit that the cluster has no room for."""
     problem = (
         "the servers have no room for this change; import a long list in parts, or delete old "
-        "elections with their mail"
+        "elections with their mail; `quorate mail pack ELECTION` makes room and keeps the record"
     )
     return local_error(problem, code="store-quota")

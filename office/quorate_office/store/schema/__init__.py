@@ -87,5 +87,6 @@ MIGRATIONS: tuple[Callable[[sqlite3.Connection, Path], None], ...] = (
     _add_missing_tables,  # the named voters of drafts
     _add_missing_tables,  # sets of members, and automatic mail
     _add_missing_tables,  # nominations
+    _add_missing_tables,  # packed mail
 )
 """The migration at index N leads from version N to N + 1. It gets the officer's folder."""

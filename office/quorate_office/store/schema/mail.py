@@ -1,7 +1,7 @@
 """The tables of mail, and the import of the separate queue that earlier releases kept.
 
 A *batch* is one kind of mail for one election, such as its invitations. It has a *delivery* for
-each member. A *run* is the work of sending a batch.
+each member, which is later *packed*; see `mail.packs`. A *run* is the work of sending a batch.
 """
 
 import json
@@ -21,11 +21,27 @@ RELEASED_QUEUE = "mail/queue.sqlite"
 RELEASED_RUNS = "mail/running.json"
 DELIVERY_COLUMNS = "voter, name, address, code_hash, token, state, reply, attempts, changed"
 NOTE_RUN = "REPLACE INTO mail_runs (election, kind) VALUES (?, ?)"
+PACK_ENTRY_BYTES = 10
+KEEP_ADDRESSEE = """INSERT OR IGNORE INTO mail_addressees
+    SELECT number, email, login, iif(shown_as = '', login, shown_as) FROM codes
+    WHERE login = ? AND list = ? AND (number, email) IS NOT (?, ?)
+    AND number NOT IN (SELECT number FROM erased_numbers)"""
+"""Keeps a code list's entry for packed mail, before it gets this number and address."""
 _COUNT = """
     INSERT INTO mail_counts VALUES (new.batch, new.state, 1, new.changed)
     ON CONFLICT DO UPDATE SET mails = mails + 1, changed = max(changed, excluded.changed);
 """
 _UNCOUNT = "UPDATE mail_counts SET mails = mails - 1 WHERE batch = old.batch AND state = old.state;"
+_COUNT_PACK = f"""
+    INSERT INTO mail_counts
+    VALUES (new.batch, new.state, length(new.entries) / {PACK_ENTRY_BYTES}, new.changed)
+    ON CONFLICT DO UPDATE
+    SET mails = mails + excluded.mails, changed = max(changed, excluded.changed);
+"""  # noqa: S608 - only a constant is put in
+_UNCOUNT_PACK = f"""
+    UPDATE mail_counts SET mails = mails - length(old.entries) / {PACK_ENTRY_BYTES}
+    WHERE batch = old.batch AND state = old.state;
+"""  # noqa: S608
 _LOG_CHANGE = """
     CREATE TRIGGER mail_member_{event} AFTER {event} ON members
     WHEN EXISTS (SELECT 1 FROM mail_marks) BEGIN
@@ -47,7 +63,7 @@ BATCHES = Table(
 )
 COUNTS = Table(
     "mail_counts",
-    Holds.PLAIN,  # not derived: only the triggers of `mail_deliveries` fill it
+    Holds.PLAIN,  # not derived: only the triggers of deliveries and packs fill it
     """
     CREATE TABLE mail_counts (
         batch INTEGER NOT NULL REFERENCES mail_batches ON DELETE CASCADE, state TEXT NOT NULL,
@@ -82,6 +98,40 @@ DELIVERIES = Table(
     key=("voter", "batch"),
     parent="mail_batches",
 )
+PACKS = Table(
+    "mail_packs",
+    Holds.PLAIN,  # it has no text to search; `erasure.stores` takes a person's entries out
+    f"""
+    CREATE TABLE mail_packs (
+        batch INTEGER NOT NULL REFERENCES mail_batches ON DELETE CASCADE, serial INTEGER NOT NULL,
+        state TEXT NOT NULL,
+        changed REAL NOT NULL,  -- when the last of its mails was sent
+        entries BLOB NOT NULL,
+        UNIQUE (batch, serial)
+    );
+    CREATE TRIGGER mail_pack_insert AFTER INSERT ON mail_packs BEGIN {_COUNT_PACK} END;
+    CREATE TRIGGER mail_pack_delete AFTER DELETE ON mail_packs BEGIN {_UNCOUNT_PACK} END;
+    CREATE TRIGGER mail_pack_update AFTER UPDATE ON mail_packs BEGIN
+        {_UNCOUNT_PACK} {_COUNT_PACK}
+    END;
+    """,
+    key=("batch", "serial"),
+    parent="mail_batches",
+)
+ADDRESSEES = Table(
+    "mail_addressees",
+    Holds.PERSONAL,
+    """
+    CREATE TABLE mail_addressees (
+        number INTEGER NOT NULL, address TEXT NOT NULL, login TEXT NOT NULL, name TEXT NOT NULL,
+        UNIQUE (number, address)
+    );
+    CREATE INDEX mail_addressees_login ON mail_addressees (login);
+    """,
+    person="login",
+    key=("number", "address"),
+)
+"""Whom packed mail went to, where no code list has that number and address any more."""
 HANDOVERS = Table(
     "mail_handovers",
     Holds.PLAIN,
@@ -92,6 +142,13 @@ HANDOVERS = Table(
     key=("rowid",),
 )
 """When mails were handed to the mail server, for the account's limits."""
+PACKED_HANDOVERS = Table(
+    "mail_packed_handovers",
+    Holds.PLAIN,
+    "CREATE TABLE mail_packed_handovers (at INTEGER PRIMARY KEY, mails INTEGER NOT NULL);",
+    key=("at",),
+)
+"""The same after packing: the end of each minute, and the number of its mails."""
 WORDS = Table(
     "mail_words",
     Holds.PERSONAL,
@@ -206,7 +263,10 @@ TABLES = (
     BATCHES,
     COUNTS,
     DELIVERIES,
+    PACKS,
+    ADDRESSEES,
     HANDOVERS,
+    PACKED_HANDOVERS,
     WORDS,
     REMINDERS,
     AUTOMATIC,

@@ -1,0 +1,117 @@
+"""Decides when mail is packed; `packs` says how.
+
+Rule 1. A desk packs an election's batches PACK_AFTER_S after its end. A batch that may still get
+        bounces waits.
+Rule 2. If a shared store has no room for new mail, the elections that have ended are packed at
+        once, the earliest first, until it has.
+Rule 3. Mail about a name that the cluster does not know, such as a draft's, ends with its batch.
+Rule 4. A call for nominations ends at its deadline. Its news stay whole, since a `code_hash` there
+        says what the member has been told.
+"""
+
+import time
+from collections.abc import Sequence
+from datetime import tzinfo
+from pathlib import Path
+from typing import NamedTuple
+
+from quorate_client import Client, ElectionState, NotFound
+from quorate_office.letters.mailing import election_or_meeting
+from quorate_office.mail.deliveries import Batch, Kind
+from quorate_office.mail.ledger import only_sender
+from quorate_office.mail.queue import DAY_S, MailQueue
+from quorate_office.nomination_records import MAIL_PREFIX, read_calls
+
+PACK_AFTER_S = 30 * DAY_S
+BOUNCE_WINDOW_S = 7 * DAY_S
+"""Bounces are looked for this long after a batch began."""
+_UNENDED = frozenset({ElectionState.ANNOUNCED, ElectionState.OPEN})
+
+
+class _Ended(NamedTuple):
+    """An election that ended at a Unix time, with its batches that are not packed yet."""
+
+    ended_at: float
+    batches: Sequence[Batch]
+
+
+def pack_election(folder: Path, election: str, zone: tzinfo | None) -> int:
+    """Pack an election's mail now, and return the number of deliveries. Raises LocalError."""
+    with MailQueue.open(folder, create=False) as queue:
+        batches = [batch.id for batch in queue.unpacked_batches() if batch.election == election]
+        if not batches:
+            return 0
+        with only_sender(folder):
+            return queue.pack(batches, zone)
+
+
+def pack_old_mail(client: Client, folder: Path, zone: tzinfo | None) -> None:
+    """Apply rule 1. Raises QuorateError, such as BusyError while mail is being sent."""
+    now = time.time()
+    with MailQueue.open(folder, create=False) as queue:
+        old_batches = [
+            batch for batch in queue.unpacked_batches() if batch.created < now - BOUNCE_WINDOW_S
+        ]
+        for ended in _find_ended(client, folder, old_batches):
+            if ended.ended_at <= now - PACK_AFTER_S:
+                with only_sender(folder):
+                    queue.pack([batch.id for batch in ended.batches], zone)
+
+
+def make_room(
+    client: Client, queue: MailQueue, zone: tzinfo | None, mails: int, *, spared: int | None
+) -> None:
+    """Apply rule 2 for so many new deliveries. Call it as the only sender. Raises QuorateError.
+
+    The batch `spared` stays whole, because the caller has read it and is about to save it.
+    """
+    if queue.room(mails) >= mails:
+        return
+    batches = [batch for batch in queue.unpacked_batches() if batch.id != spared]
+    for ended in _find_ended(client, queue.store.folder, batches):
+        queue.pack([batch.id for batch in ended.batches], zone)
+        if queue.room(mails) >= mails:
+            return
+
+
+def room_to_gain(client: Client, queue: MailQueue) -> int:
+    """Return for how many deliveries `make_room` can make room. Raises QuorateError."""
+    batches = list[int]()
+    for ended in _find_ended(client, queue.store.folder, queue.unpacked_batches()):
+        batches += [batch.id for batch in ended.batches]
+    return queue.room_after_packing(batches)
+
+
+def _find_ended(client: Client, folder: Path, batches: Sequence[Batch]) -> list[_Ended]:
+    """Return those of these batches' elections that have ended, the earliest first."""
+    batches_by_name: dict[str, list[Batch]] = {}
+    for batch in batches:
+        is_news = batch.election.startswith(MAIL_PREFIX) and batch.kind != Kind.INVITATION
+        if not is_news:  # rule 4
+            batches_by_name.setdefault(batch.election, []).append(batch)
+
+    ended_elections = list[_Ended]()
+    for name, own_batches in batches_by_name.items():
+        try:
+            ended_at = _end_of(client, folder, name)
+        except NotFound:  # rule 3
+            ended_at = own_batches[-1].created
+        if ended_at is not None:
+            ended_elections.append(_Ended(ended_at, own_batches))
+    return sorted(ended_elections, key=lambda ended: ended.ended_at)
+
+
+def _end_of(client: Client, folder: Path, name: str) -> float | None:
+    """Return when an election, a set, a meeting or a call has ended, or None. Raises NotFound."""
+    if name.startswith(MAIL_PREFIX):
+        for call in read_calls(folder):
+            deadline = call.deadline_us / 1e6
+            if call.mail_name == name and deadline <= time.time():
+                return deadline
+        return None
+    election = election_or_meeting(client, name)
+    if election.state in _UNENDED:
+        return None
+    if election.meeting:
+        return client.get_meeting(election.meeting).ended_us / 1e6
+    return election.end_time.ToMicroseconds() / 1e6
