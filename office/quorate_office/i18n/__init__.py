@@ -1,7 +1,8 @@
 """Translations, as gettext catalogues. English is the source text, and stands in for a missing one.
 
 `voters/LANGUAGE.po` has all that members read: pages, the booth, results, mail, letters and papers.
-`LANGUAGE.po` has the rest, for officers and trustees, in fewer languages.
+`LANGUAGE.po` has the rest, for officers and trustees, in fewer languages. It is loaded only when
+a text is not in the first, so a voters' web server does without it.
 
 Pages write a placeholder as `%(name)s`. Letters and scripts find their texts by a key, and write it
 as `{name}`. An entry that both share is stored in the pages' form.
@@ -13,7 +14,7 @@ import re
 from codecs import BOM_UTF8
 from datetime import UTC, datetime, timedelta
 from enum import Enum, auto
-from functools import cache, lru_cache
+from functools import cache, cached_property, lru_cache
 from gettext import NullTranslations
 from io import BytesIO
 from pathlib import Path
@@ -64,18 +65,23 @@ class Edge(Enum):
     """An end that follows "on", or is in a table: "Thursday, end of day"."""
 
 
-def _read_source(language: str) -> bytes:
-    """Return a language's `.po` files as one."""
+def _read_file(folder: Path, language: str) -> bytes:
+    return (folder / f"{language}.po").read_bytes().removeprefix(BOM_UTF8)
+
+
+def catalogue_source(language: str) -> bytes:
+    """Return a language's `.po` files as one. English has none."""
+    if language == SOURCE_LANGUAGE:
+        return b""
     folders = [VOTERS_FOLDER]
     if language in DESK_LANGUAGES:
         folders.append(CATALOGUE_FOLDER)
-    contents = [(folder / f"{language}.po").read_bytes() for folder in folders]
-    return b"\n".join(content.removeprefix(BOM_UTF8) for content in contents)
+    return b"\n".join(_read_file(folder, language) for folder in folders)
 
 
 def read_catalogue(language: str) -> Catalog:
     """Parse a language's `.po` files."""
-    return read_po(BytesIO(_read_source(language)), locale=language)
+    return read_po(BytesIO(catalogue_source(language)), locale=language)
 
 
 class _Translations(Translations):
@@ -88,24 +94,61 @@ class _Translations(Translations):
                 self._catalog[key] = PluralText(text, locale)
 
 
+def _load(folder: Path, language: str) -> NullTranslations:
+    """Return the translations of one file. Compiling them is slow, so the result is cached."""
+    cache_name = f"catalogue-{folder.name}-{language}"
+    source = _read_file(folder, language)
+    compiled = load_cached(cache_name, source)
+    if compiled is None:
+        buffer = BytesIO()
+        write_mo(buffer, read_po(BytesIO(source), locale=language))
+        compiled = buffer.getvalue()
+        save_cached(cache_name, source, compiled)
+    return _Translations(compiled, Locale.parse(language))
+
+
+class _DeskTexts(NullTranslations):
+    """The officers' texts in one language, which are loaded when the first is needed."""
+
+    def __init__(self, language: str) -> None:
+        super().__init__()
+        self._language = language
+
+    @cached_property
+    def _loaded(self) -> NullTranslations:
+        return _load(CATALOGUE_FOLDER, self._language)
+
+    def gettext(self, message: str) -> str:
+        return self._loaded.gettext(message)
+
+    def ngettext(self, msgid1: str, msgid2: str, n: int) -> str:
+        return self._loaded.ngettext(msgid1, msgid2, n)
+
+    def pgettext(self, context: str, message: str) -> str:
+        return self._loaded.pgettext(context, message)
+
+
 class _WithSharesWord(NullTranslations):
     """A catalogue whose texts about weights and shares have an organisation's own word."""
 
     def __init__(self, usual: NullTranslations, word: str) -> None:
         super().__init__()
         self.add_fallback(usual)
-        self._variants = {
-            english: with_word(fit_variant(english, usual.gettext(variant)), word)
-            for english, variant in VARIANTS.items()
-        }
-        self._catalog = getattr(usual, "_catalog", {}) | self._variants
-        """All texts, as in any catalogue. The cache of compiled templates compares them."""
+        self._usual = usual
+        self._word = word
+        self._variants: dict[str, str] = {}  # those needed so far, by their English text
 
     def gettext(self, message: str) -> str:
-        return self._variants.get(message) or super().gettext(message)
+        return self._variant(message) if message in VARIANTS else super().gettext(message)
 
     def pgettext(self, context: str, message: str) -> str:
-        return self._variants.get(message) or super().pgettext(context, message)
+        return self._variant(message) if message in VARIANTS else super().pgettext(context, message)
+
+    def _variant(self, english: str) -> str:
+        if english not in self._variants:
+            variant = fit_variant(english, self._usual.gettext(VARIANTS[english]))
+            self._variants[english] = with_word(variant, self._word)
+        return self._variants[english]
 
 
 @lru_cache(_MAX_CACHED_CATALOGUES)
@@ -115,15 +158,10 @@ def translations(language: str, shares_word: str = "") -> NullTranslations:
         return _WithSharesWord(translations(language), shares_word)
     if language == SOURCE_LANGUAGE:
         return NullTranslations()
-    cache_name = f"catalogue-{language}"
-    source = _read_source(language)
-    compiled = load_cached(cache_name, source)
-    if compiled is None:
-        buffer = BytesIO()
-        write_mo(buffer, read_catalogue(language))
-        compiled = buffer.getvalue()
-        save_cached(cache_name, source, compiled)
-    return _Translations(compiled, Locale.parse(language))
+    catalogue = _load(VOTERS_FOLDER, language)
+    if language in DESK_LANGUAGES:
+        catalogue.add_fallback(_DeskTexts(language))
+    return catalogue
 
 
 def translate_markup(catalogue: NullTranslations, text: str, /, **values: object) -> Markup:

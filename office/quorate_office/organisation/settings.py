@@ -147,9 +147,10 @@ class Organisation:
     def document_language(self, officers: str = SOURCE_LANGUAGE) -> str:
         """Return the language of titles and documents.
 
-        It is the officer's, `officers`, unless members have one that the desk does not speak.
+        It is the organisation's. Only between English and German does the officer's, `officers`,
+        decide: scripts rely on English documents from a German organisation's commands.
         """
-        return officers if self.language in DESK_LANGUAGES else self.language
+        return officers if {officers, self.language} <= {SOURCE_LANGUAGE, "de"} else self.language
 
     @property
     def for_officers(self) -> "Organisation":

@@ -121,7 +121,7 @@ def test_a_repeat_has_the_undecided_questions_without_those_who_withdrew() -> No
         ("fr", "board : second tour", "Board : second tour"),
     ],
 )
-def test_titles_are_translated_only_into_a_language_that_the_desk_lacks(
+def test_commands_translate_titles_unless_the_language_is_german(
     own: str, name: str, title: str
 ) -> None:
     language = Organisation(language=own).document_language()
@@ -129,3 +129,17 @@ def test_titles_are_translated_only_into_a_language_that_the_desk_lacks(
     assert default_name("board", language, is_sealed=True) == name
     runoff = plan_runoff(first_round(25, 45, 30), name=name, ends=ENDS, language=language)
     assert runoff.definition.title.split() == title.split()
+
+
+@pytest.mark.parametrize(
+    ("own", "officers", "expected"),
+    [
+        ("en", "de", "de"),
+        ("de", "en", "en"),
+        ("fr", "en", "fr"),
+        ("en", "es", "en"),
+        ("de", "fr", "de"),
+    ],
+)
+def test_officers_language_decides_only_between_english_and_german(own, officers, expected):
+    assert Organisation(language=own).document_language(officers) == expected

@@ -17,11 +17,13 @@ SOURCE = '{{ _("Yes") }} "/looks/colours.css" "/looks/login.js"'
 @pytest.fixture
 def compiled(tmp_path, monkeypatch):
     """What was compiled, with an empty cache and a catalogue of one text."""
-    names, compile_, read = [], jinja2.Environment.compile, i18n.read_catalogue
+    names, compile_, read = [], jinja2.Environment.compile, i18n.read_po
     i18n.translations("de")  # dates use the process's cache, which must keep the real catalogue
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
     monkeypatch.setattr(i18n, "VOTERS_FOLDER", tmp_path)
-    monkeypatch.setattr(i18n, "read_catalogue", lambda of: names.append(of) or read(of))
+    monkeypatch.setattr(
+        i18n, "read_po", lambda file, locale: names.append(locale) or read(file, locale)
+    )
     monkeypatch.setattr(locales, "translations", i18n.translations.__wrapped__)
     monkeypatch.setattr(rendering, "LANGUAGES", ("de",))
     monkeypatch.setattr(rendering, "_compiled_templates", rendering._CompiledTemplates)  # noqa: SLF001

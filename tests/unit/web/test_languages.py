@@ -32,7 +32,7 @@ def polish(question, result):
     return CountWording(question, result, question.choices, gettext=translations("pl").gettext)
 
 
-@pytest.mark.parametrize("language", sorted({*LANGUAGES} - {*DESK_LANGUAGES}))
+@pytest.mark.parametrize("language", sorted({*LANGUAGES} - {"en", "de"}))
 def test_a_translation_has_the_placeholders_of_its_text(language):
     for message in read_catalogue(language):
         english = message.id[-1] if message.pluralizable else message.id
@@ -42,7 +42,7 @@ def test_a_translation_has_the_placeholders_of_its_text(language):
                 assert placeholders(bare) == placeholders(english), text
                 assert re.findall("[%<>]", bare) == re.findall("[%<>]", english), text
                 assert "plural," not in bare
-                assert '"' not in text, "it would end an HTML attribute"
+                assert '"' in english or '"' not in text, "it would end an HTML attribute"
                 for name, forms in PLURAL.findall(text):
                     assert name in placeholders(english), text
                     assert " other {" in forms, text
@@ -116,14 +116,19 @@ def test_a_missing_text_is_english(tmp_path, monkeypatch):
     ("chosen", "accepted", "voter", "officer"),
     [
         ("", "pl-PL,pl;q=0.9,de;q=0.5", "pl", "de"),
-        ("", "pt-BR", "pt", "en"),
+        ("", "pt-BR", "pt", "fr"),
+        ("", "es-MX,en;q=0.5", "es", "es"),
         ("nl", "de", "nl", "de"),
-        ("", "ja", "fr", "en"),
+        ("", "ja", "fr", "fr"),
     ],
 )
 def test_the_browser_chooses_among_the_languages_of_a_page(chosen, accepted, voter, officer):
     assert negotiate_language(chosen, accepted, "fr") == voter
     assert negotiate_language(chosen, accepted, "fr", DESK_LANGUAGES) == officer
+
+
+def test_the_desk_is_english_if_it_lacks_the_browsers_and_the_organisations_language():
+    assert negotiate_language("", "ja", "pl", DESK_LANGUAGES) == "en"
 
 
 @pytest.mark.parametrize("language", LANGUAGES)
@@ -173,11 +178,10 @@ def test_french_has_a_no_break_space_before_high_punctuation():
         "counting/quorate_counting/**/*.html",
         "office/quorate_office/**/*.html",
         "web/quorate_web/site/templates/*.html",
-        "web/quorate_web/desk/portal/templates/*.html",
-        "web/quorate_web/desk/meetings/templates/projector.html",
+        "web/quorate_web/desk/**/*.html",
     ],
 )
-def test_members_templates_translate_the_colon_after_a_label(pattern):
+def test_templates_translate_the_colon_after_a_label(pattern):
     bare_colon = re.compile(r"[}%]\}(?:</\w+>)*:[\s<{]")
     templates = list(Path(__file__).parents[3].glob(pattern))
     assert templates

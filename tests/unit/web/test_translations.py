@@ -3,18 +3,23 @@
 import json
 import re
 from datetime import UTC, datetime
+from pathlib import Path
 
 import pytest
 from babel.messages.catalog import Catalog
 
+from quorate_office import i18n
 from quorate_office.i18n import DESK_LANGUAGES, LANGUAGES, page_form, read_catalogue
+from quorate_office.i18n.plurals import PLURAL
 from quorate_office.letters.wording import TEXTS, Wording
+from quorate_web.i18n import update
 from quorate_web.i18n.update import (
     BOOTH,
     booth_files,
     booth_texts,
     is_for_voters,
     source_texts,
+    trustee_files,
     trustee_texts,
     untranslated,
     updated_catalogue,
@@ -39,9 +44,19 @@ def ids(catalogue: Catalog) -> set[tuple[object, object]]:
     return {(message.context, message.id) for message in catalogue if message.id}
 
 
-@pytest.mark.parametrize("language", DESK_LANGUAGES[1:])
+def test_the_desk_speaks_four_languages() -> None:
+    assert {"en", "de", "es", "fr"} <= set(DESK_LANGUAGES)
+
+
+@pytest.mark.parametrize("language", TRANSLATED)
 def test_a_catalogue_has_exactly_the_texts_of_the_source(language: str, source: Catalog) -> None:
-    assert ids(read_catalogue(language)) == ids(source), HINT
+    needed = source if language in DESK_LANGUAGES else filter(is_for_voters, source)
+    assert ids(read_catalogue(language)) == ids(needed), HINT
+
+
+@pytest.mark.parametrize("language", TRANSLATED)
+def test_every_text_is_translated_in_all_its_plural_forms(language: str) -> None:
+    assert [message.id for message in untranslated(read_catalogue(language))] == []
 
 
 @pytest.mark.parametrize("language", DESK_LANGUAGES[1:])
@@ -53,7 +68,7 @@ def test_every_text_is_translated_with_the_same_placeholders(language: str) -> N
         wanted = sorted(PLACEHOLDER.findall(english))
         for text in message.string if message.pluralizable else [message.string]:
             assert text, english
-            found = sorted(PLACEHOLDER.findall(text))
+            found = sorted(PLACEHOLDER.findall(PLURAL.sub("", text)))
             if (message.context or "").startswith("booth:"):
                 assert set(found) <= set(wanted), text
             else:
@@ -107,6 +122,39 @@ def test_the_booth_files_are_those_that_the_catalogues_generate() -> None:
     assert {path: path.read_text("utf-8") for path in generated} == generated, HINT
     assert {path.stem for path in (BOOTH / "locales").iterdir()} == set(LANGUAGES)
     assert sum(key.startswith("error.") for key in booth_texts()) > 20
+
+
+def test_the_trustees_texts_are_generated_and_need_no_plural_rules() -> None:
+    generated = trustee_files({language: read_catalogue(language) for language in TRANSLATED})
+    [(path, content)] = generated.items()
+    assert path.read_text("utf-8") == content, HINT
+    assert not PLURAL.findall(content), "the trustee's page would show these as they are written"
+
+
+def test_a_new_desk_language_is_one_catalogue(source: Catalog, tmp_path, monkeypatch) -> None:
+    (tmp_path / "it.po").write_text('msgid "Audit log"\nmsgstr "Registro"\n')
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
+    monkeypatch.setattr(i18n, "CATALOGUE_FOLDER", tmp_path)
+    for module in (i18n, update):
+        monkeypatch.setattr(module, "DESK_LANGUAGES", ("en", "it"))
+    italian = updated_catalogue("it", source)
+    assert ids(italian) == ids(source)
+    assert '"it": "Italiano"' in "".join(trustee_files({"it": italian}).values())
+    gettext = i18n.translations.__wrapped__("it").gettext
+    assert (gettext("Audit log"), gettext("Minutes")) == ("Registro", "Verbale")
+
+
+@pytest.mark.parametrize("language", DESK_LANGUAGES[1:])
+def test_voters_texts_load_none_of_the_officers(language, source: Catalog, monkeypatch) -> None:
+    monkeypatch.setattr(i18n, "CATALOGUE_FOLDER", Path("missing"))
+    catalogue = i18n.translations.__wrapped__(language)
+    for message in filter(is_for_voters, source):
+        if message.pluralizable:
+            catalogue.ngettext(*message.id, 2)
+        elif not message.context:
+            catalogue.gettext(message.id)
+    with pytest.raises(FileNotFoundError):
+        catalogue.gettext("Audit log")
 
 
 def test_a_new_language_starts_as_english_and_is_listed_in_the_booth(source: Catalog) -> None:

@@ -217,7 +217,7 @@ class DeskContext(RequestContext):
     def title_language(self) -> Language:
         """The language of the titles and reasons that are stored for members to read.
 
-        It is the officer's, unless the members' language is one that the desk's pages lack.
+        See `Organisation.document_language`.
         """
         return self.desk.organisation.document_language(self.language)
 

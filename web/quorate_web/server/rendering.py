@@ -12,7 +12,6 @@ import re
 from collections.abc import Callable, Hashable, Iterator, Mapping, MutableMapping, Sequence
 from datetime import UTC, datetime
 from functools import cache, lru_cache, partial
-from gettext import NullTranslations
 from hashlib import sha256
 from pathlib import Path
 from typing import Any
@@ -37,12 +36,14 @@ from quorate_office.i18n import (
     LANGUAGES,
     Conventions,
     Edge,
+    catalogue_source,
     date_pattern,
     midnight_pattern,
     minute_after,
     translate_markup,
 )
 from quorate_office.i18n.regions import regional_locale
+from quorate_office.i18n.shares_word import VARIANTS
 from quorate_record.formats.definition import format_fingerprint
 from quorate_web.server.i18n import End, Text
 from quorate_web.server.i18n.errors import error_text, warning_texts
@@ -115,14 +116,15 @@ class _CompiledTemplates(jinja2.BytecodeCache):
     They also stay in memory, for the renderers that follow a change of settings.
     """
 
-    def __init__(self, language: Language, catalogue: NullTranslations, colour: str) -> None:
+    def __init__(self, language: Language, shares_word: str, colour: str) -> None:
         self._compiled: dict[str, bytes] = {}
         self._settings = language, colour
         # Translations and the versions of static files are compiled into a template. Jinja itself
         # compares the template's source and Python's version.
-        texts = getattr(catalogue, "_catalog", type(catalogue))
+        variants = (shares_word, VARIANTS)
         versions = [jinja2.__version__, *(file.version for file in static_files().values())]
-        inputs = Path(__file__).read_bytes() + repr((texts, versions)).encode()
+        inputs = Path(__file__).read_bytes() + catalogue_source(language)
+        inputs += repr((variants, versions)).encode()
         self._inputs = sha256(inputs).digest()
 
     def get_cache_key(self, name: str, filename: str | None = None) -> str:
@@ -191,7 +193,7 @@ def _environment(
         autoescape=True,
         auto_reload=False,
         bytecode_cache=_compiled_templates(
-            localizer.language, localizer.catalogue, settings.colour
+            localizer.language, settings.shares_word, settings.colour
         ),
         undefined=jinja2.StrictUndefined,
         trim_blocks=True,

@@ -144,7 +144,7 @@ TEXTS = {
     ),
     "seats-differ": lazy(
         "Question %(number)s speaks of %(stated)s, but elects %(seats)s. Enter %(stated)s under "
-        "“How many are elected”, or change the text."
+        "“Seats”, or change the text."
     ),
     "votes-unusable": lazy(
         "In question %(number)s, voters can use only %(usable)s of their %(votes)s votes. Give "
