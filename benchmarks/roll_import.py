@@ -37,7 +37,7 @@ TICK_S = 0.2
 Usage = tuple[float, float]
 """CPU seconds, and peak memory in MB."""
 Steps = tuple[Callable[[], Usage], Callable[[], Usage] | None]
-"""The import, and a look at the list of members. The first one builds the desk's index."""
+"""The import, and a look at the list of members."""
 
 
 def main() -> None:
@@ -60,11 +60,11 @@ def main() -> None:
             print(json.dumps(ours))
             continue
         for name, figures in ours.items():
-            _print_row(name, *(f"{each:.1f}" for each in figures))
+            _print_row(name, *(f"{each:.2f}" for each in figures))
             if name in theirs:
-                _print_row("  beside", *(f"{each:.1f}" for each in theirs[name]))
+                _print_row("  beside", *(f"{each:.2f}" for each in theirs[name]))
                 ratios = zip(figures, theirs[name], strict=True)
-                _print_row("  ratio", *(f"{one / two:.2f}" for one, two in ratios))
+                _print_row("  ratio", *(f"{one / two:.2f}" if two else "-" for one, two in ratios))
 
 
 def _measure_beside(options: argparse.Namespace, through: str) -> dict[str, list[float]]:
@@ -89,7 +89,7 @@ def _measure(through: str, options: argparse.Namespace) -> Iterator[tuple[str, l
         INTERFACES[through](Path(scratch)) as (run, look),
         ThreadPoolExecutor() as pool,
     ):
-        steps = [("first", run), ("next page", look), ("again", run)]
+        steps = [("first", run), ("next page", look), ("later page", look), ("again", run)]
         for name, step in (each for each in steps if each[1]):
             text = members.replace(",m1@", ",moved@") if name == "again" else members
             Path(scratch, "members.csv").write_text(text, "utf-8")

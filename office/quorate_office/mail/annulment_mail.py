@@ -19,6 +19,7 @@ from quorate_office.mail.identity import identity_of
 from quorate_office.mail.planning import failed_addresses, stalled_addresses
 from quorate_office.mail.queue import MailQueue
 from quorate_office.mail.untold import Untold
+from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
 from quorate_office.store.database import Store
 from quorate_proto.v1.election_pb2 import ELECTION_STATE_ANNULLED, Election
@@ -102,14 +103,20 @@ def find_untold_removal(directory: Directory, name: str) -> Untold | None:
     return None if removed is None else find_untold_annulment(directory, removed)
 
 
-def find_untold_removals(directory: Directory, existing: Collection[str] = ()) -> list[Untold]:
+def find_untold_removals(
+    client: Client, codes: CodeList, existing: Collection[str] = ()
+) -> list[Untold]:
     """Return the recently removed elections whose members have not been told.
 
     `existing` has names that are known to be in use. They cost no call to the cluster.
     """
     untold_removals: list[Untold] = []
-    for name in _recent_names(directory.store):
-        untold = None if name in existing else find_untold_removal(directory, name)
+    for name in _recent_names(codes.store):
+        removed = None if name in existing else find_removed(client, codes.store, name)
+        if removed is None:
+            continue
+        # The members are read only now, since that waits for a long import.
+        untold = find_untold_annulment(Directory(client, codes), removed)
         if untold is not None:
             untold_removals.append(untold)
     return untold_removals

@@ -15,7 +15,7 @@ from functools import cache
 from pathlib import Path
 from typing import NamedTuple
 
-from quorate_client import Client, LocalError, PutRollBatchOutcome, RollChanged
+from quorate_client import Client, LocalError, NotDone, PutRollBatchOutcome, RollChanged
 from quorate_client.api.roll import MAX_BATCH_CHANGES
 from quorate_client.errors import local_error
 from quorate_common import sample_members
@@ -63,6 +63,7 @@ from quorate_office.roll.latecomers import Latecomers, find_latecomers
 from quorate_office.roll.matching import leaves_address
 from quorate_office.roll.members import changing_accounts
 from quorate_office.roll.plan import Plan, compare, compare_accounts, compare_languages
+from quorate_office.roll.roll_copy import RollCopy
 from quorate_office.roll.shares import units
 from quorate_office.roll.shares.column import ColumnScale
 from quorate_office.roll.shares.reading import Scale, as_message
@@ -508,6 +509,9 @@ def apply_import(  # noqa: PLR0913 - the officer's answers
                 new_codes = lasting.lasting
                 renewed += _unreplaced_in_elections(lasting)
             renewed += _finish_store(client, codes, preview, changes)
+            if preview.count > MAX_BATCH_CHANGES:  # otherwise the desk's next page would wait
+                with suppress(NotDone):
+                    RollCopy(client, codes.rows, client.get_roll_head()).catch_up()
 
     new_or_moved = [entry.name for entry in plan.new]
     new_or_moved += [entry.name for _, entry in plan.changed]

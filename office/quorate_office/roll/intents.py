@@ -14,7 +14,9 @@ An intent's `seq` is the roll's batch number when it was last compared, or NULL 
 import json
 import logging
 from collections.abc import Container, Generator, Iterable, Mapping
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager, suppress
+from contextvars import copy_context
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
@@ -22,12 +24,14 @@ from quorate_client import Client, LocalError, PermissionDenied
 from quorate_office.roll.cards import renew_cards
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.roll_copy import (
+    INDEXED_AT_ONCE,
     CodeState,
+    RollCopy,
     accepts,
     code_state,
     in_pages,
-    mark_stale,
     voters_by_number,
+    with_details,
 )
 from quorate_office.roll.stored_codes import ENTRY, NOT_SENT, REWRITTEN, Intent
 from quorate_proto.signing.codes import derive_lookup
@@ -95,7 +99,7 @@ def settle(client: Client, codes: CodeList) -> None:
         rows = codes.store.query(f"SELECT rowid {_UNCHECKED}", (codes.rows.name, head.seq))
         returned = 0
         with codes.flushing_once():
-            for row_ids in in_pages(row_id for (row_id,) in rows):
+            for row_ids in in_pages((row_id for (row_id,) in rows), INDEXED_AT_ONCE):
                 returned += _settle_page(client, codes, head, row_ids)
         if returned:
             log.warning(REWRITTEN, codes.path, f"{returned:,} of the")
@@ -152,8 +156,9 @@ def send_details(
         return None
     names = names or {}
     count = 0
-    for page in in_pages(voters):
+    for page in in_pages(voters, INDEXED_AT_ONCE):
         missing = list[VoterDetails]()
+        expected = list[Voter]()
         letters = {} if codes is None else codes.get_all([voter.name for voter in page])
         for voter in page:
             letter = letters.get(voter.name)
@@ -162,9 +167,15 @@ def send_details(
             details = _missing_details(voter, letter, names.get(voter.name), added, head.cluster)
             if voter.number and (details.display_name or details.code_lookup):
                 missing.append(details)
-        client.put_voter_details(missing)
-        if codes is not None and missing:
-            mark_stale(codes.rows, (details.number for details in missing))
+                expected.append(with_details(voter, details))
+        if not missing:
+            continue
+        # The nodes take about as long to store the details as this process takes to index them.
+        with ThreadPoolExecutor(1) as thread:
+            sending = thread.submit(copy_context().run, client.put_voter_details, missing)
+            if codes is not None:
+                RollCopy(client, codes.rows, head).expect(expected)
+            sending.result()
         count += len(missing)
     return count
 

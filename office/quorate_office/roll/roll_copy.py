@@ -5,6 +5,8 @@ Rule 1. The copy follows the roll's log from the last row that it saw, and reads
 Rule 2. The log lacks some changes: display names, voters outside the signed roll, and a restore.
         So if the nodes' checksum then differs from the copy's, the whole roll is listed.
 Rule 3. It needs no lock. A row that a slower process has put back fails the next comparison.
+Rule 4. Whoever sends the nodes voters' details writes those rows meanwhile, as the nodes will have
+        them. So an import leaves nothing to index. A wrong guess fails the comparison too.
 
 The copy is the table `members`, which joins each voter with their entry in the code list. A member
 is *stale* if their row must be written again, such as after a change of that entry.
@@ -29,13 +31,13 @@ from quorate_proto.signing.confusables import visual_form
 from quorate_proto.signing.folding import fold
 from quorate_proto.signing.roll import MAX_LISTED_NUMBERS
 from quorate_proto.signing.roll_checksum import checksum_term
-from quorate_proto.v1.roll_pb2 import GetRollHeadResponse, Voter
+from quorate_proto.v1.roll_pb2 import GetRollHeadResponse, Voter, VoterDetails
 
 T = TypeVar("T")
 PAGE_SIZE = MAX_LISTED_NUMBERS
 _MAX_FOLLOWED_ROWS = 50  # each may have 500 changes, and all are read at once
 _ATTEMPTS = 3
-_INDEXED_AT_ONCE = 10_000  # a transaction rewrites most pages of each index, however few its rows
+INDEXED_AT_ONCE = 10_000  # a transaction rewrites most pages of each index, however few its rows
 _CACHE_KIB = 16_000
 _MEMBER_COLUMNS = 17
 _INSERT_MEMBER = f"INSERT INTO members VALUES ({', '.join('?' * _MEMBER_COLUMNS)})"  # noqa: S608
@@ -110,14 +112,16 @@ def _short_hash(text: str) -> int:
     return int.from_bytes(blake2b(text.encode(), digest_size=5).digest())
 
 
-def mark_stale(codes: StoredCodes, numbers: Iterable[int]) -> None:
-    """Mark voters as stale, after a change that the roll's log does not have."""
-    with codes.store.transaction(sync=False) as database:
-        database.executemany(
-            """INSERT OR IGNORE INTO stale_members (list, login)
-            SELECT list, login FROM members WHERE number = ? AND +list = ?""",
-            ((number, codes.name) for number in numbers),
-        )
+def with_details(voter: Voter, details: VoterDetails) -> Voter:
+    """Return a voter as the nodes will list them, once they have stored these details."""
+    expected = Voter()
+    expected.CopyFrom(voter)
+    if details.display_name:
+        expected.display_name = "" if details.display_name == voter.name else details.display_name
+    if details.code_lookup:
+        expected.has_code_lookup = True
+        expected.code_check = check_of_lookup(details.code_lookup)
+    return expected
 
 
 class RollCopy:
@@ -135,6 +139,12 @@ class RollCopy:
         if not self._follow_log():
             self._list_all()
 
+    def expect(self, voters: Iterable[Voter]) -> None:
+        """Apply rule 4 to some voters."""
+        self._store.query(f"PRAGMA cache_size = -{_CACHE_KIB}")
+        self._begin_if_missing()
+        self._write_rows({voter.name: voter for voter in voters})
+
     def rebuild(self) -> None:
         """Make the copy again from nothing."""
         self._empty()
@@ -145,13 +155,12 @@ class RollCopy:
         for _ in range(_ATTEMPTS):
             rows_seen = self._rows_seen()
             if rows_seen is None:
-                with self._store.transaction(sync=False):
-                    # Somebody else may have begun to fill the copy, or be reading it.
-                    if self._rows_seen() is None:
-                        self._empty()
+                self._begin_if_missing()
                 return False
             rows_behind = self._head.rows - rows_seen
             if not self._head.HasField("checksum") or rows_behind > _MAX_FOLLOWED_ROWS:
+                return False
+            if rows_behind > 1 and self._has_checksum():  # by rule 4, so nothing is listed
                 return False
             if rows_behind > 1:
                 self._follow_batches()
@@ -165,6 +174,12 @@ class RollCopy:
             if former_head == self._head:
                 return False
         return False
+
+    def _begin_if_missing(self) -> None:
+        with self._store.transaction(sync=False):
+            # Somebody else may have begun to fill the copy, or be reading it.
+            if self._rows_seen() is None:
+                self._empty()
 
     def _follow_batches(self) -> None:
         """Follow several rows of the log, unless another thread does that meanwhile."""
@@ -230,7 +245,7 @@ class RollCopy:
     def _copy_voters(self) -> None:
         sql = "SELECT login FROM members WHERE list = ? AND voter IS NOT NULL"
         removed = {login for (login,) in self._store.query(sql, (self._list,))}
-        for page in in_pages(self._client.list_voters(page_size=PAGE_SIZE), _INDEXED_AT_ONCE):
+        for page in in_pages(self._client.list_voters(page_size=PAGE_SIZE), INDEXED_AT_ONCE):
             copied = self._copied_voters([voter.name for voter in page])
             removed.difference_update(copied)
             self._write_rows({voter.name: voter for voter in page if voter != copied[voter.name]})

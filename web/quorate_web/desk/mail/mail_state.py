@@ -164,7 +164,9 @@ async def untold_annulment(ctx: DeskContext, election: Election) -> Untold | Non
 async def untold_removals(ctx: DeskContext, existing: Collection[str]) -> Sequence[Untold]:
     """Return the removed elections whose members have not been told, like `untold_members`."""
     with suppress(LocalError):
-        return await ctx.desk.members(partial(find_untold_removals, existing=existing))
+        return await ctx.desk.run(
+            lambda client: find_untold_removals(client, ctx.desk.codes(), existing)
+        )
     return ()
 
 
