@@ -1,11 +1,12 @@
 """One secret ballot from the member list to the audit, with the desk's defaults.
 
-    python benchmarks/whole_election.py --members 200 [--kill-desk]
+    python benchmarks/whole_election.py --members 200 [2000] [--kill-desk]
 
 An officer uses the pages of a desk whose store is shared through three nodes. 60% of the members
 follow the links in their mail, through Caddy to three web servers. The leader is killed while they
 vote, and again during the count. It fails unless every mail reaches the right members, and the
-result equals the acknowledged ballots. It then keeps its folder, with all logs.
+result equals the acknowledged ballots. It then keeps its folder, with all logs. With two numbers
+of members it holds two elections, and ends with the ratio of their CPU times in each stage.
 """
 
 import argparse
@@ -29,6 +30,7 @@ from contextlib import ExitStack, closing, suppress
 from pathlib import Path
 from socketserver import StreamRequestHandler, ThreadingTCPServer
 from threading import Event, Thread
+from typing import NamedTuple
 from urllib.parse import parse_qsl, urlsplit
 
 sys.path.extend(str(Path(__file__).resolve().parents[1] / it) for it in ("benchmarks", "tests"))
@@ -61,6 +63,13 @@ COLUMNS = (
     *("Stage", "Seconds", "CPU, s", "Load's CPU, s", "Peak, MB", "Largest process"),
     *("Desk, MB", "Slowest page, s", "Records", "Store, MiB"),
 )
+
+
+class Cpu(NamedTuple):
+    """The CPU seconds of a stage. The load's grow only with the machine's own slowing."""
+
+    servers_s: float
+    load_s: float
 
 
 class FailedError(Exception):
@@ -420,8 +429,8 @@ class Election:
         self._at.command("audit", "election.qrec", f"--fingerprint={fingerprint}")
 
 
-def measure(at: Installation, title: str, stage: Callable[[], None]) -> None:  # noqa: C901 - its tasks
-    """Run a stage until all nodes are ready again, and print its row."""
+def measure(at: Installation, title: str, stage: Callable[[], None]) -> Cpu:  # noqa: C901 - its tasks
+    """Run a stage until all nodes are ready again, print its row, and return its CPU times."""
     peaks, waits_s, ended = Counter[str](), [0.0], Event()
 
     def note_memory() -> None:
@@ -459,11 +468,13 @@ def measure(at: Installation, title: str, stage: Callable[[], None]) -> None:  #
     for each in tasks:
         each.result()
     note_memory()
-    used = (f"{now - then:.1f}" for now, then in zip(clocks(), before, strict=True))
+    used_s = [now - then for now, then in zip(clocks(), before, strict=True)]
+    used = (f"{seconds:.1f}" for seconds in used_s)
     [(largest, mb)] = peaks.most_common(1)
     memory = f"{mb:.0f}", largest, f"{peaks['desk']:.0f}"
     store = f"{at.records():,}", f"{at.client.read_records(2**63).used_bytes / 2**20:.1f}"
     _print_row(title, *used, *memory, f"{max(waits_s):.1f}", *store)
+    return Cpu(*used_s[1:])
 
 
 def _print_row(title: str, *cells: str) -> None:
@@ -472,28 +483,38 @@ def _print_row(title: str, *cells: str) -> None:
 
 
 def main() -> None:
-    """Hold the election."""
+    """Hold the elections."""
     parser = argparse.ArgumentParser(description=__doc__.partition("\n")[0])
-    parser.add_argument("--members", type=int, default=200)
+    parser.add_argument("--members", type=int, nargs="+", default=[200])
     parser.add_argument("--kill-desk", action="store_true", help="once in each long stage")
     parser.add_argument("--keep", action="store_true", help="the folder, also after a success")
     options = parser.parse_args()
-    if options.members < 20:
+    if min(options.members) < 20:
         parser.error("it needs at least 20 members")
     process_tree.adopt_orphans()
     signal.signal(signal.SIGTERM, signal.default_int_handler)
+    elections = [hold(members, options) for members in options.members]
+    if len(elections) > 1:
+        print(f"CPU with {options.members[-1]:,} members over that with {options.members[0]:,}:")
+        for title, first in elections[0].items():
+            last = elections[-1][title]
+            ratio = last.servers_s / first.servers_s
+            print(f"{title:<11} {ratio:5.1f}, the load's {last.load_s / first.load_s:5.1f}")
+
+
+def hold(members: int, options: argparse.Namespace) -> dict[str, Cpu]:
+    """Hold one election, and return the CPU times of its stages."""
     folder = Path(tempfile.mkdtemp(prefix="whole-election-"))
-    print(f"{options.members:,} members, in {folder}", flush=True)
-    with Installation(folder, timeout_s=120 + options.members / 20) as at:
-        it = Election(at, options.members, kills_desk=options.kill_desk)
+    print(f"{members:,} members, in {folder}", flush=True)
+    with Installation(folder, timeout_s=120 + members / 20) as at:
+        it = Election(at, members, kills_desk=options.kill_desk)
         stages = {"Import": it.import_members, "Announce": it.announce, "Invite": it.invite}
         stages |= {"Vote": it.vote, "Remind": it.remind, "Close": it.close, "Count": it.count}
         stages |= {"Mail result": it.tell, "Audit": it.audit}
         try:
             at.start()
             _print_row(*COLUMNS)
-            for title, stage in stages.items():
-                measure(at, title, stage)
+            cpu_by_stage = {title: measure(at, title, stage) for title, stage in stages.items()}
             print(f"Voters' repeated visits: {dict(it.retries) or 0}. Desk kills: {at.desk_kills}.")
             require(not at.failed_pages, "the desk did not always answer")
         except BaseException:
@@ -503,6 +524,7 @@ def main() -> None:
     print("The result equals the acknowledged ballots, and the record passes its audit.")
     if not options.keep:
         shutil.rmtree(folder)
+    return cpu_by_stage
 
 
 if __name__ == "__main__":
