@@ -65,6 +65,8 @@ tests:
       - {series: 'quorate_certificate_end_timestamp_seconds{cluster="c", instance="n3", certificate="node"}', values: "259200x40"}
       - {series: 'quorate_disk_free_bytes{cluster="c", instance="n1"}', values: "2000000000x40"}
       - {series: 'quorate_disk_free_bytes{cluster="c", instance="n3"}', values: "536870912x40"}
+      - {series: 'quorate_limit_used_ratio{cluster="c", instance="n1", limit="store"}', values: "0.8x40"}
+      - {series: 'quorate_limit_used_ratio{cluster="c", instance="n1", limit="roll"}', values: "0.79x40"}
       - {series: 'process_open_fds{job="quorate", cluster="c", instance="n3"}', values: "900x40"}
       - {series: 'process_max_fds{job="quorate", cluster="c", instance="n3"}', values: "1024x40"}
       - {series: 'quorate_clock_offset_seconds{cluster="c", instance="n1"}', values: "0.1x40"}
@@ -88,6 +90,7 @@ tests:
           - {labels: '{alertname="QuorateDescriptors", instance="n3"}', value: 1}
           - {labels: '{alertname="QuorateDiskFull", instance="n3"}', value: 1}
           - {labels: '{alertname="QuorateLeaderChanges", instance="n3"}', value: 1}
+          - {labels: '{alertname="QuorateLimitNear"}', value: 1}
           - {labels: '{alertname="QuoratePeerBehind", instance="n1", peer="n3"}', value: 1}
           - {labels: '{alertname="QuorateSlowDisk", instance="n3"}', value: 1}
 

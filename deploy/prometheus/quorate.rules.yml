@@ -79,6 +79,14 @@ groups:
           summary: "A disk is nearly full"
           description: "{{ $labels.instance }} has {{ $value | humanize1024 }}B left on its data disk. Free some space: a node stops when its disk is full."
 
+      - alert: QuorateLimitNear
+        expr: max by (cluster, limit) (quorate_limit_used_ratio) >= 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A limit of the cluster is nearly reached"
+          description: "The limit `{{ $labels.limit }}` is {{ $value | humanizePercentage }} used. For `store`, run `quorate mail pack ELECTION`. For `electorates`, run `quorate election delete NAME`. For the others, plan a new installation: see docs/operations/scaling.md."
+
       - alert: QuorateDescriptors
         expr: process_open_fds{job="quorate"} > 0.8 * process_max_fds{job="quorate"}
         for: 5m

@@ -298,6 +298,7 @@ class _Node:
                 peers.poll, lambda fingerprint: tokens.accepts(fingerprint, clock_us())
             ),
             _publish_readiness(self._reporter, self._servers),
+            self._reporter.watch_usage(),
             serve_monitoring(
                 config,
                 self._metrics,

@@ -120,6 +120,16 @@ def test_status_and_resending_work_after_the_command(folder, capsys):
         assert "Print 1 letter" in officer.open("/election?name=board")
 
 
+def test_desk_has_a_button_for_a_finished_election(folder):
+    invite("finished")
+    close("finished")
+    with officer_at_desk(folder) as officer:
+        button = "Pack the e-mail records"
+        eventually(lambda: button in officer.open("/election?name=finished"), "it is finished")
+        assert "The e-mail records are packed" in officer.press(button)
+    assert unpacked(folder) == set()
+
+
 def test_command_refuses_a_misspelt_name(capsys):
     quorate("mail", "pack", "baord", status=6)
     assert "`quorate mail status` lists the names" in " ".join(capsys.readouterr().err.split())

@@ -4,6 +4,7 @@ A node is ready when it should get ballots; `StatusReporter.not_ready_reason` li
 The status goes to the other members, which poll it, and to clients that ask for the cluster's.
 """
 
+import asyncio
 import shutil
 from collections.abc import Callable
 from contextlib import AbstractAsyncContextManager
@@ -21,10 +22,12 @@ from quorate_node.version import VERSION
 from quorate_proto.v1 import cluster_pb2 as pb
 from quorate_replication import Replica, Role
 from quorate_replication.cluster_config import ClusterConfig, ClusterMember
+from quorate_replication.state.usage import used_percent
 
 STUCK_S = 1.0  # a lagging node that applies nothing for this long is not ready
 CONNECT_S = 10.0  # a node that has found no leader by then is no longer just starting
 SHORT_BREAK_S = 15.0  # `ready_for` goes on across a break like this, such as a change of leader
+USAGE_EVERY_S = 1.0  # while the state changes
 
 # Why a member without a vote is not ready, by `EngineStatus.standing`. The default is `_NEW_DISK`.
 _NEW_DISK = "its disk is new: it is catching up before it votes"
@@ -61,6 +64,8 @@ class StatusReporter:
         self._last_ready_at: float | None = None
         self.stopping = False
         """Set when the node begins to shut down."""
+        self.used_percent: dict[str, int] = {}
+        """Of each growing limit, as `watch_usage` last saw it."""
 
         # `process` fills in the rest, as the components that know the answers are created.
         self.receipt_key = b""
@@ -113,6 +118,14 @@ class StatusReporter:
     def copy(self, timeout_s: float) -> AbstractAsyncContextManager[StateCopy]:
         """Hold a copy of the current state. Raises NotCommitted."""
         return current_state(self.replica, self._clock_us, timeout_s)
+
+    async def watch_usage(self) -> None:
+        """Keep `used_percent` current. A report cannot read it: the Raft thread may hang."""
+        while True:
+            changes = self.replica.changes
+            self.used_percent = await self.replica.read(used_percent)
+            await asyncio.sleep(USAGE_EVERY_S)
+            await self.replica.wait_for_change(changes)
 
     def is_upgrade_held(self) -> bool:
         """Return whether a member holds the cluster at its current data format."""
@@ -231,6 +244,7 @@ class StatusReporter:
             digest=digest,
             certificates=self.certificates(),
             disk=self._disk_space(),
+            used_percent=self.used_percent,
             slow_sync=_to_sync_duration(status.slow_sync_s),
             clock_wait=self._clock_wait(),
             cluster_clock_ahead=self._cluster_clock_ahead(),

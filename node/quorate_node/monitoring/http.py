@@ -232,6 +232,7 @@ async def serve_monitoring(  # noqa: PLR0913 - the whole node
             reachable={peer.name: peer.reachable for peer in peers.last_statuses()},
             connections=dict(servers.connections),
             last_backup=reporter.last_backup(),
+            used_percent=reporter.used_percent,
         )
 
     def why_not_ready() -> str:

@@ -10,7 +10,7 @@ chosen names, and so the trend of an election.
 import os
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cache
 from pathlib import Path
 from typing import cast
@@ -208,6 +208,7 @@ class NodeSample:
     connections: Mapping[str, tuple[int, int]]
     """The number of open and of evicted connections, by listener."""
     last_backup: LastBackup | None = None
+    used_percent: Mapping[str, int] = field(default_factory=dict[str, int])
 
 
 class NodeCollector(Collector):
@@ -268,6 +269,12 @@ class NodeCollector(Collector):
             "When this node's certificate or its CA expires.",
             certificate_expiries(config.tls),
             ("certificate",),
+        )
+        yield _labelled_gauge(
+            "quorate_limit_used_ratio",
+            "How much is used of each limit that only grows.",
+            {(name,): percent / 100 for name, percent in sample.used_percent.items()},
+            ("limit",),
         )
         yield _labelled_gauge(
             "quorate_connections",

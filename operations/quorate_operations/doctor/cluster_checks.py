@@ -18,6 +18,7 @@ from quorate_common.address import format_address, parse_address
 from quorate_office import http_client
 from quorate_office.checks.clocks import CURE, ClockAhead, clock_waits
 from quorate_office.checks.disk_space import describe_space, is_full, is_low
+from quorate_office.checks.growing_limits import FULL_PERCENT, nearly_reached
 from quorate_operations.doctor.certificate_checks import (
     rejected_officers,
     revoked_node,
@@ -392,6 +393,33 @@ def _check_disk_space(cluster: ClusterView) -> Iterator[Finding]:
             yield report("disk-full", node.name, describe_space(node.disk), FULL_DISK_ADVICE)
 
 
+_NEW_INSTALLATION = (
+    "nothing frees it; before it is full, export the members with `quorate roll export` and begin "
+    "a new installation, as docs/operations/scaling.md describes"
+)
+_LIMITS = {
+    "store": (
+        "the desks' shared store",
+        "run `quorate mail pack ELECTION` in an officer's folder, for each election that has ended",
+    ),
+    "electorates": (
+        "the room for elections' lists of voters",
+        "delete finished elections' ballots with `quorate election delete NAME`; results stay",
+    ),
+    "audit_log": ("the audit log", _NEW_INSTALLATION),
+    "elections": ("the room for elections and meetings", _NEW_INSTALLATION),
+    "roll": ("the member list's history", _NEW_INSTALLATION),
+}
+"""What each name of `NodeStatus.used_percent` stands for, and the cure."""
+
+
+def _check_growing_limits(cluster: ClusterView) -> Iterator[Finding]:
+    for name, percent in nearly_reached(cluster.nodes.values()).items():
+        what, cure = _LIMITS.get(name, (name, ""))  # a newer node may know more
+        report = problem if percent >= FULL_PERCENT else warning
+        yield report("limit-near", name, f"{what} is {percent}% full", cure)
+
+
 def _check_officer_accepted(cluster: ClusterView) -> Iterator[Finding]:
     """Detect a revoked officer: a node whose ports all work answers them as it does a voter."""
     with_errors = {listener.node for listener in cluster.responses.listeners if listener.error}
@@ -435,6 +463,7 @@ _CHECKS: tuple[Callable[[ClusterView], Iterator[Finding]], ...] = (
     _check_revocations,
     _check_certificate_warnings,
     _check_disk_space,
+    _check_growing_limits,
     _check_officer_accepted,
     _check_profile,
     _check_node_count,

@@ -26,7 +26,7 @@ from google.protobuf import duration_pb2 as google_dot_protobuf_dot_duration__pb
 from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1equorate_proto/v1/cluster.proto\x12\nquorate.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa8\x08\n\nNodeStatus\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x17\n\x0f\x63lient_endpoint\x18\x02 \x01(\t\x12\x18\n\x10last_receipt_key\x18% \x01(\x0c\x12\x11\n\treachable\x18\x03 \x01(\x08\x12\x1a\n\x12secret_fingerprint\x18\x0f \x01(\x0c\x12\x1e\n\x04role\x18\x04 \x01(\x0e\x32\x10.quorate.v1.Role\x12\x0c\n\x04term\x18\x05 \x01(\x04\x12\x13\n\x0bleader_name\x18\x06 \x01(\t\x12\x14\n\x0c\x63ommit_index\x18\x07 \x01(\x04\x12\x15\n\rapplied_index\x18\x08 \x01(\x04\x12\r\n\x05ready\x18\t \x01(\x08\x12\x18\n\x10not_ready_reason\x18\n \x01(\t\x12)\n\x05\x63lock\x18\x0b \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12/\n\x0c\x63lock_offset\x18\x0c \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x0f\n\x07version\x18\r \x01(\t\x12\x0e\n\x06\x64igest\x18\x0e \x01(\x0c\x12\x18\n\x10officer_endpoint\x18\x10 \x01(\t\x12\x0f\n\x07learner\x18\x11 \x01(\x08\x12\x0e\n\x06\x63ounts\x18\x12 \x01(\x08\x12\x32\n\x0c\x63\x65rtificates\x18\x14 \x01(\x0b\x32\x1c.quorate.v1.NodeCertificates\x12\x14\n\x0creads_format\x18\x1e \x01(\r\x12\x0e\n\x06\x66ormat\x18\x1f \x01(\r\x12\x13\n\x0breceipt_key\x18  \x01(\x0c\x12!\n\x14receipt_key_exported\x18! \x01(\x08H\x00\x88\x01\x01\x12\x16\n\tforgotten\x18\" \x01(\x04H\x01\x88\x01\x01\x12\x0e\n\x06purged\x18# \x01(\x04\x12\x15\n\rpurge_pending\x18$ \x01(\x08\x12\x18\n\x10\x62\x61\x63kup_recipient\x18( \x01(\t\x12+\n\x0blast_backup\x18) \x01(\x0b\x32\x16.quorate.v1.LastBackup\x12#\n\x04\x64isk\x18* \x01(\x0b\x32\x15.quorate.v1.DiskSpace\x12\x10\n\x08starting\x18+ \x01(\x08\x12,\n\tslow_sync\x18\x32 \x01(\x0b\x32\x19.google.protobuf.Duration\x12)\n\nclock_wait\x18< \x01(\x0b\x32\x15.quorate.v1.ClockWait\x12\x36\n\x13\x63luster_clock_ahead\x18= \x01(\x0b\x32\x19.google.protobuf.Duration\x12,\n\tready_for\x18> \x01(\x0b\x32\x19.google.protobuf.Duration\x12$\n\x04hold\x18\x46 \x01(\x0b\x32\x16.quorate.v1.FormatHoldB\x17\n\x15_receipt_key_exportedB\x0c\n\n_forgotten\"1\n\nFormatHold\x12\x12\n\nmax_format\x18\x01 \x01(\r\x12\x0f\n\x07problem\x18\x02 \x01(\t\"t\n\tClockWait\x12\'\n\x04leap\x18\x01 \x01(\x0b\x32\x19.google.protobuf.Duration\x12,\n\ttime_left\x18\x02 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x10\n\x08\x61t_start\x18\x03 \x01(\x08\"4\n\tDiskSpace\x12\x12\n\nfree_bytes\x18\x01 \x01(\x04\x12\x13\n\x0btotal_bytes\x18\x02 \x01(\x04\"\xf5\x01\n\nLastBackup\x12(\n\x04time\x18\x01 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12+\n\x08interval\x18\x02 \x01(\x0b\x32\x19.google.protobuf.Duration\x12)\n\x08off_site\x18\x03 \x01(\x0b\x32\x17.quorate.v1.OffSiteCopy\x12\x0f\n\x07problem\x18\x04 \x01(\t\x12#\n\x04\x64isk\x18\x05 \x01(\x0b\x32\x15.quorate.v1.DiskSpace\x12/\n\x0breport_time\x18\x06 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\"\x85\x01\n\x0bOffSiteCopy\x12(\n\x04time\x18\x01 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12+\n\x08interval\x18\x02 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x0f\n\x07problem\x18\x03 \x01(\t\x12\x0e\n\x06\x63opier\x18\x04 \x01(\t\"\x82\x01\n\x10NodeCertificates\x12\'\n\x03\x65nd\x18\x01 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x0f\n\x07warning\x18\x02 \x01(\t\x12\x13\n\x0b\x61uthorities\x18\x03 \x03(\x0c\x12\x0e\n\x06issuer\x18\x04 \x01(\x0c\x12\x0f\n\x07revoked\x18\x05 \x03(\x07\"1\n\x17GetClusterStatusRequest\x12\x16\n\x0einclude_digest\x18\x01 \x01(\x08\"j\n\x18GetClusterStatusResponse\x12\x12\n\ncluster_id\x18\x01 \x01(\t\x12\x13\n\x0b\x61nswered_by\x18\x02 \x01(\t\x12%\n\x05nodes\x18\x03 \x03(\x0b\x32\x16.quorate.v1.NodeStatus\".\n\x14GetNodeStatusRequest\x12\x16\n\x0einclude_digest\x18\x01 \x01(\x08\"=\n\x15GetNodeStatusResponse\x12$\n\x04node\x18\x01 \x01(\x0b\x32\x16.quorate.v1.NodeStatus\"\x8c\x01\n\x16ReportSchedulerRequest\x12\x11\n\tscheduler\x18\x01 \x01(\t\x12\x0f\n\x07problem\x18\x02 \x01(\t\x12#\n\x04\x64isk\x18\x03 \x01(\x0b\x32\x15.quorate.v1.DiskSpace\x12)\n\x08off_site\x18\x04 \x01(\x0b\x32\x17.quorate.v1.OffSiteCopy\"\x19\n\x17ReportSchedulerResponse*T\n\x04Role\x12\x14\n\x10ROLE_UNSPECIFIED\x10\x00\x12\x0f\n\x0bROLE_LEADER\x10\x01\x12\x11\n\rROLE_FOLLOWER\x10\x02\x12\x12\n\x0eROLE_CANDIDATE\x10\x03\x32\xa1\x02\n\x0e\x43lusterService\x12]\n\x10GetClusterStatus\x12#.quorate.v1.GetClusterStatusRequest\x1a$.quorate.v1.GetClusterStatusResponse\x12T\n\rGetNodeStatus\x12 .quorate.v1.GetNodeStatusRequest\x1a!.quorate.v1.GetNodeStatusResponse\x12Z\n\x0fReportScheduler\x12\".quorate.v1.ReportSchedulerRequest\x1a#.quorate.v1.ReportSchedulerResponseB\x16Z\x14quorate/v1;quoratev1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1equorate_proto/v1/cluster.proto\x12\nquorate.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x9b\t\n\nNodeStatus\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x17\n\x0f\x63lient_endpoint\x18\x02 \x01(\t\x12\x18\n\x10last_receipt_key\x18% \x01(\x0c\x12\x11\n\treachable\x18\x03 \x01(\x08\x12\x1a\n\x12secret_fingerprint\x18\x0f \x01(\x0c\x12\x1e\n\x04role\x18\x04 \x01(\x0e\x32\x10.quorate.v1.Role\x12\x0c\n\x04term\x18\x05 \x01(\x04\x12\x13\n\x0bleader_name\x18\x06 \x01(\t\x12\x14\n\x0c\x63ommit_index\x18\x07 \x01(\x04\x12\x15\n\rapplied_index\x18\x08 \x01(\x04\x12\r\n\x05ready\x18\t \x01(\x08\x12\x18\n\x10not_ready_reason\x18\n \x01(\t\x12)\n\x05\x63lock\x18\x0b \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12/\n\x0c\x63lock_offset\x18\x0c \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x0f\n\x07version\x18\r \x01(\t\x12\x0e\n\x06\x64igest\x18\x0e \x01(\x0c\x12\x18\n\x10officer_endpoint\x18\x10 \x01(\t\x12\x0f\n\x07learner\x18\x11 \x01(\x08\x12\x0e\n\x06\x63ounts\x18\x12 \x01(\x08\x12\x32\n\x0c\x63\x65rtificates\x18\x14 \x01(\x0b\x32\x1c.quorate.v1.NodeCertificates\x12\x14\n\x0creads_format\x18\x1e \x01(\r\x12\x0e\n\x06\x66ormat\x18\x1f \x01(\r\x12\x13\n\x0breceipt_key\x18  \x01(\x0c\x12!\n\x14receipt_key_exported\x18! \x01(\x08H\x00\x88\x01\x01\x12\x16\n\tforgotten\x18\" \x01(\x04H\x01\x88\x01\x01\x12\x0e\n\x06purged\x18# \x01(\x04\x12\x15\n\rpurge_pending\x18$ \x01(\x08\x12\x18\n\x10\x62\x61\x63kup_recipient\x18( \x01(\t\x12+\n\x0blast_backup\x18) \x01(\x0b\x32\x16.quorate.v1.LastBackup\x12#\n\x04\x64isk\x18* \x01(\x0b\x32\x15.quorate.v1.DiskSpace\x12\x10\n\x08starting\x18+ \x01(\x08\x12,\n\tslow_sync\x18\x32 \x01(\x0b\x32\x19.google.protobuf.Duration\x12)\n\nclock_wait\x18< \x01(\x0b\x32\x15.quorate.v1.ClockWait\x12\x36\n\x13\x63luster_clock_ahead\x18= \x01(\x0b\x32\x19.google.protobuf.Duration\x12,\n\tready_for\x18> \x01(\x0b\x32\x19.google.protobuf.Duration\x12$\n\x04hold\x18\x46 \x01(\x0b\x32\x16.quorate.v1.FormatHold\x12=\n\x0cused_percent\x18G \x03(\x0b\x32\'.quorate.v1.NodeStatus.UsedPercentEntry\x1a\x32\n\x10UsedPercentEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\r:\x02\x38\x01\x42\x17\n\x15_receipt_key_exportedB\x0c\n\n_forgotten\"1\n\nFormatHold\x12\x12\n\nmax_format\x18\x01 \x01(\r\x12\x0f\n\x07problem\x18\x02 \x01(\t\"t\n\tClockWait\x12\'\n\x04leap\x18\x01 \x01(\x0b\x32\x19.google.protobuf.Duration\x12,\n\ttime_left\x18\x02 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x10\n\x08\x61t_start\x18\x03 \x01(\x08\"4\n\tDiskSpace\x12\x12\n\nfree_bytes\x18\x01 \x01(\x04\x12\x13\n\x0btotal_bytes\x18\x02 \x01(\x04\"\xf5\x01\n\nLastBackup\x12(\n\x04time\x18\x01 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12+\n\x08interval\x18\x02 \x01(\x0b\x32\x19.google.protobuf.Duration\x12)\n\x08off_site\x18\x03 \x01(\x0b\x32\x17.quorate.v1.OffSiteCopy\x12\x0f\n\x07problem\x18\x04 \x01(\t\x12#\n\x04\x64isk\x18\x05 \x01(\x0b\x32\x15.quorate.v1.DiskSpace\x12/\n\x0breport_time\x18\x06 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\"\x85\x01\n\x0bOffSiteCopy\x12(\n\x04time\x18\x01 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12+\n\x08interval\x18\x02 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x0f\n\x07problem\x18\x03 \x01(\t\x12\x0e\n\x06\x63opier\x18\x04 \x01(\t\"\x82\x01\n\x10NodeCertificates\x12\'\n\x03\x65nd\x18\x01 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x0f\n\x07warning\x18\x02 \x01(\t\x12\x13\n\x0b\x61uthorities\x18\x03 \x03(\x0c\x12\x0e\n\x06issuer\x18\x04 \x01(\x0c\x12\x0f\n\x07revoked\x18\x05 \x03(\x07\"1\n\x17GetClusterStatusRequest\x12\x16\n\x0einclude_digest\x18\x01 \x01(\x08\"j\n\x18GetClusterStatusResponse\x12\x12\n\ncluster_id\x18\x01 \x01(\t\x12\x13\n\x0b\x61nswered_by\x18\x02 \x01(\t\x12%\n\x05nodes\x18\x03 \x03(\x0b\x32\x16.quorate.v1.NodeStatus\".\n\x14GetNodeStatusRequest\x12\x16\n\x0einclude_digest\x18\x01 \x01(\x08\"=\n\x15GetNodeStatusResponse\x12$\n\x04node\x18\x01 \x01(\x0b\x32\x16.quorate.v1.NodeStatus\"\x8c\x01\n\x16ReportSchedulerRequest\x12\x11\n\tscheduler\x18\x01 \x01(\t\x12\x0f\n\x07problem\x18\x02 \x01(\t\x12#\n\x04\x64isk\x18\x03 \x01(\x0b\x32\x15.quorate.v1.DiskSpace\x12)\n\x08off_site\x18\x04 \x01(\x0b\x32\x17.quorate.v1.OffSiteCopy\"\x19\n\x17ReportSchedulerResponse*T\n\x04Role\x12\x14\n\x10ROLE_UNSPECIFIED\x10\x00\x12\x0f\n\x0bROLE_LEADER\x10\x01\x12\x11\n\rROLE_FOLLOWER\x10\x02\x12\x12\n\x0eROLE_CANDIDATE\x10\x03\x32\xa1\x02\n\x0e\x43lusterService\x12]\n\x10GetClusterStatus\x12#.quorate.v1.GetClusterStatusRequest\x1a$.quorate.v1.GetClusterStatusResponse\x12T\n\rGetNodeStatus\x12 .quorate.v1.GetNodeStatusRequest\x1a!.quorate.v1.GetNodeStatusResponse\x12Z\n\x0fReportScheduler\x12\".quorate.v1.ReportSchedulerRequest\x1a#.quorate.v1.ReportSchedulerResponseB\x16Z\x14quorate/v1;quoratev1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -34,34 +34,38 @@ _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'quorate_proto.v1.cluster_pb
 if not _descriptor._USE_C_DESCRIPTORS:
   _globals['DESCRIPTOR']._loaded_options = None
   _globals['DESCRIPTOR']._serialized_options = b'Z\024quorate/v1;quoratev1'
-  _globals['_ROLE']._serialized_start=2358
-  _globals['_ROLE']._serialized_end=2442
+  _globals['_NODESTATUS_USEDPERCENTENTRY']._loaded_options = None
+  _globals['_NODESTATUS_USEDPERCENTENTRY']._serialized_options = b'8\001'
+  _globals['_ROLE']._serialized_start=2473
+  _globals['_ROLE']._serialized_end=2557
   _globals['_NODESTATUS']._serialized_start=112
-  _globals['_NODESTATUS']._serialized_end=1176
-  _globals['_FORMATHOLD']._serialized_start=1178
-  _globals['_FORMATHOLD']._serialized_end=1227
-  _globals['_CLOCKWAIT']._serialized_start=1229
-  _globals['_CLOCKWAIT']._serialized_end=1345
-  _globals['_DISKSPACE']._serialized_start=1347
-  _globals['_DISKSPACE']._serialized_end=1399
-  _globals['_LASTBACKUP']._serialized_start=1402
-  _globals['_LASTBACKUP']._serialized_end=1647
-  _globals['_OFFSITECOPY']._serialized_start=1650
-  _globals['_OFFSITECOPY']._serialized_end=1783
-  _globals['_NODECERTIFICATES']._serialized_start=1786
-  _globals['_NODECERTIFICATES']._serialized_end=1916
-  _globals['_GETCLUSTERSTATUSREQUEST']._serialized_start=1918
-  _globals['_GETCLUSTERSTATUSREQUEST']._serialized_end=1967
-  _globals['_GETCLUSTERSTATUSRESPONSE']._serialized_start=1969
-  _globals['_GETCLUSTERSTATUSRESPONSE']._serialized_end=2075
-  _globals['_GETNODESTATUSREQUEST']._serialized_start=2077
-  _globals['_GETNODESTATUSREQUEST']._serialized_end=2123
-  _globals['_GETNODESTATUSRESPONSE']._serialized_start=2125
-  _globals['_GETNODESTATUSRESPONSE']._serialized_end=2186
-  _globals['_REPORTSCHEDULERREQUEST']._serialized_start=2189
-  _globals['_REPORTSCHEDULERREQUEST']._serialized_end=2329
-  _globals['_REPORTSCHEDULERRESPONSE']._serialized_start=2331
-  _globals['_REPORTSCHEDULERRESPONSE']._serialized_end=2356
-  _globals['_CLUSTERSERVICE']._serialized_start=2445
-  _globals['_CLUSTERSERVICE']._serialized_end=2734
+  _globals['_NODESTATUS']._serialized_end=1291
+  _globals['_NODESTATUS_USEDPERCENTENTRY']._serialized_start=1202
+  _globals['_NODESTATUS_USEDPERCENTENTRY']._serialized_end=1252
+  _globals['_FORMATHOLD']._serialized_start=1293
+  _globals['_FORMATHOLD']._serialized_end=1342
+  _globals['_CLOCKWAIT']._serialized_start=1344
+  _globals['_CLOCKWAIT']._serialized_end=1460
+  _globals['_DISKSPACE']._serialized_start=1462
+  _globals['_DISKSPACE']._serialized_end=1514
+  _globals['_LASTBACKUP']._serialized_start=1517
+  _globals['_LASTBACKUP']._serialized_end=1762
+  _globals['_OFFSITECOPY']._serialized_start=1765
+  _globals['_OFFSITECOPY']._serialized_end=1898
+  _globals['_NODECERTIFICATES']._serialized_start=1901
+  _globals['_NODECERTIFICATES']._serialized_end=2031
+  _globals['_GETCLUSTERSTATUSREQUEST']._serialized_start=2033
+  _globals['_GETCLUSTERSTATUSREQUEST']._serialized_end=2082
+  _globals['_GETCLUSTERSTATUSRESPONSE']._serialized_start=2084
+  _globals['_GETCLUSTERSTATUSRESPONSE']._serialized_end=2190
+  _globals['_GETNODESTATUSREQUEST']._serialized_start=2192
+  _globals['_GETNODESTATUSREQUEST']._serialized_end=2238
+  _globals['_GETNODESTATUSRESPONSE']._serialized_start=2240
+  _globals['_GETNODESTATUSRESPONSE']._serialized_end=2301
+  _globals['_REPORTSCHEDULERREQUEST']._serialized_start=2304
+  _globals['_REPORTSCHEDULERREQUEST']._serialized_end=2444
+  _globals['_REPORTSCHEDULERRESPONSE']._serialized_start=2446
+  _globals['_REPORTSCHEDULERRESPONSE']._serialized_end=2471
+  _globals['_CLUSTERSERVICE']._serialized_start=2560
+  _globals['_CLUSTERSERVICE']._serialized_end=2849
 # @@protoc_insertion_point(module_scope)

@@ -46,6 +46,26 @@ class NodeStatus(_message.Message):
 
     DESCRIPTOR: _descriptor.Descriptor
 
+    @_typing.final
+    class UsedPercentEntry(_message.Message):
+        DESCRIPTOR: _descriptor.Descriptor
+
+        KEY_FIELD_NUMBER: _builtins.int
+        VALUE_FIELD_NUMBER: _builtins.int
+        key: _builtins.str
+        value: _builtins.int
+        def __init__(
+            self,
+            *,
+            key: _builtins.str = ...,
+            value: _builtins.int = ...,
+        ) -> None: ...
+        _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+        def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+        _ClearFieldArgType: _TypeAlias = _typing.Literal["key", b"key", "value", b"value"]  # noqa: Y015
+        def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+        def WhichOneof(self, oneof_group: _Never) -> None: ...
+
     NAME_FIELD_NUMBER: _builtins.int
     CLIENT_ENDPOINT_FIELD_NUMBER: _builtins.int
     LAST_RECEIPT_KEY_FIELD_NUMBER: _builtins.int
@@ -82,6 +102,7 @@ class NodeStatus(_message.Message):
     CLUSTER_CLOCK_AHEAD_FIELD_NUMBER: _builtins.int
     READY_FOR_FIELD_NUMBER: _builtins.int
     HOLD_FIELD_NUMBER: _builtins.int
+    USED_PERCENT_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     client_endpoint: _builtins.str
     """host:port where voters reach it"""
@@ -171,6 +192,12 @@ class NodeStatus(_message.Message):
     def hold(self) -> Global___FormatHold:
         """* unset: it has none, or it is a node before 0.7"""
 
+    @_builtins.property
+    def used_percent(self) -> _containers.ScalarMap[_builtins.str, _builtins.int]:
+        """* How much it holds of each limit that only grows, rounded down: `store`, `electorates`, `audit_log`, `elections` and `roll`.
+        Empty: a node before 0.7.
+        """
+
     def __init__(
         self,
         *,
@@ -210,10 +237,11 @@ class NodeStatus(_message.Message):
         cluster_clock_ahead: _duration_pb2.Duration | None = ...,
         ready_for: _duration_pb2.Duration | None = ...,
         hold: Global___FormatHold | None = ...,
+        used_percent: _abc.Mapping[_builtins.str, _builtins.int] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["_forgotten", b"_forgotten", "_receipt_key_exported", b"_receipt_key_exported", "certificates", b"certificates", "clock", b"clock", "clock_offset", b"clock_offset", "clock_wait", b"clock_wait", "cluster_clock_ahead", b"cluster_clock_ahead", "disk", b"disk", "forgotten", b"forgotten", "hold", b"hold", "last_backup", b"last_backup", "ready_for", b"ready_for", "receipt_key_exported", b"receipt_key_exported", "slow_sync", b"slow_sync"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["_forgotten", b"_forgotten", "_receipt_key_exported", b"_receipt_key_exported", "applied_index", b"applied_index", "backup_recipient", b"backup_recipient", "certificates", b"certificates", "client_endpoint", b"client_endpoint", "clock", b"clock", "clock_offset", b"clock_offset", "clock_wait", b"clock_wait", "cluster_clock_ahead", b"cluster_clock_ahead", "commit_index", b"commit_index", "counts", b"counts", "digest", b"digest", "disk", b"disk", "forgotten", b"forgotten", "format", b"format", "hold", b"hold", "last_backup", b"last_backup", "last_receipt_key", b"last_receipt_key", "leader_name", b"leader_name", "learner", b"learner", "name", b"name", "not_ready_reason", b"not_ready_reason", "officer_endpoint", b"officer_endpoint", "purge_pending", b"purge_pending", "purged", b"purged", "reachable", b"reachable", "reads_format", b"reads_format", "ready", b"ready", "ready_for", b"ready_for", "receipt_key", b"receipt_key", "receipt_key_exported", b"receipt_key_exported", "role", b"role", "secret_fingerprint", b"secret_fingerprint", "slow_sync", b"slow_sync", "starting", b"starting", "term", b"term", "version", b"version"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["_forgotten", b"_forgotten", "_receipt_key_exported", b"_receipt_key_exported", "applied_index", b"applied_index", "backup_recipient", b"backup_recipient", "certificates", b"certificates", "client_endpoint", b"client_endpoint", "clock", b"clock", "clock_offset", b"clock_offset", "clock_wait", b"clock_wait", "cluster_clock_ahead", b"cluster_clock_ahead", "commit_index", b"commit_index", "counts", b"counts", "digest", b"digest", "disk", b"disk", "forgotten", b"forgotten", "format", b"format", "hold", b"hold", "last_backup", b"last_backup", "last_receipt_key", b"last_receipt_key", "leader_name", b"leader_name", "learner", b"learner", "name", b"name", "not_ready_reason", b"not_ready_reason", "officer_endpoint", b"officer_endpoint", "purge_pending", b"purge_pending", "purged", b"purged", "reachable", b"reachable", "reads_format", b"reads_format", "ready", b"ready", "ready_for", b"ready_for", "receipt_key", b"receipt_key", "receipt_key_exported", b"receipt_key_exported", "role", b"role", "secret_fingerprint", b"secret_fingerprint", "slow_sync", b"slow_sync", "starting", b"starting", "term", b"term", "used_percent", b"used_percent", "version", b"version"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     _WhichOneofReturnType__forgotten: _TypeAlias = _typing.Literal["forgotten"]  # noqa: Y015
     _WhichOneofArgType__forgotten: _TypeAlias = _typing.Literal["_forgotten", b"_forgotten"]  # noqa: Y015

@@ -89,6 +89,11 @@ class AuditLog:
     def __len__(self) -> int:
         return len(self._rows)
 
+    @property
+    def size_bytes(self) -> int:
+        """The size of all rows."""
+        return self._bytes
+
     def has_room(self, *, signed: bool = True) -> bool:
         """Return whether an officer may add a row. Unsigned calls may fill half (rule 2)."""
         divisor = 1 if signed else 2

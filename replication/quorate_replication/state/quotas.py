@@ -58,6 +58,16 @@ class Quotas:
         self._all = _Usage()
         self._by_creator: dict[str, _Usage] = {}
 
+    @property
+    def elections(self) -> int:
+        """The number of all elections."""
+        return self._all.elections
+
+    @property
+    def text_bytes(self) -> int:
+        """The size of all elections' texts."""
+        return self._all.text_bytes
+
     def add(self, creator: str, name: str, text_bytes: int) -> None:
         """Count an election."""
         usage = self._by_creator.setdefault(creator, _Usage())

@@ -25,6 +25,7 @@ from quorate_office.checks.continuous.settings import AlertSettings, alerts_chan
 from quorate_office.checks.continuous.troubles import (
     CERTIFICATE_ALARM,
     CERTIFICATE_WARNING,
+    LIMITS,
     Facts,
     Key,
     Kind,
@@ -36,6 +37,7 @@ from quorate_office.checks.continuous.troubles import (
 from quorate_office.checks.continuous.wording import compose_alert, notices
 from quorate_office.checks.disk_space import LOW_DISK_BYTES
 from quorate_office.checks.dns_records import Record
+from quorate_office.checks.growing_limits import WARNING_PERCENT
 from quorate_office.organisation.mail_account import MailAccount, SettingError
 from quorate_office.organisation.settings import FILE_NAME, Organisation
 from quorate_proto.v1.cluster_pb2 import DiskSpace, LastBackup, NodeStatus
@@ -92,6 +94,8 @@ CASES = [
     (backed_up(off_site={"problem": "refused"}), [Kind.OFF_SITE]),
     (backed_up(off_site={"time": NOW - DAY, "interval": HOUR}), [Kind.OFF_SITE]),
     (replace(WELL, mail_problem="refused"), [Kind.MAIL]),
+    (three(node("n3", used_percent={"store": 79, "of a newer node": 99})), []),
+    *[(three(node("n3", used_percent={name: 80})), [kind]) for name, kind in LIMITS.items()],
     (three(node("n3", certificates={"end": NOW + 29 * DAY})), [Kind.NODE_CERTIFICATE]),
     (replace(WELL, ca_end=NOW + 29 * DAY, desk_end=NOW + 31 * DAY), [Kind.CA_CERTIFICATE]),
     (Facts(now=NOW, desk_end=NOW - DAY), [Kind.DESK_CERTIFICATE]),
@@ -109,8 +113,17 @@ def test_each_fault_gives_its_trouble_and_no_other(facts, kinds):
 def test_the_thresholds_are_those_of_the_prometheus_rules():
     rules = (Path(__file__).parents[3] / "deploy/prometheus/quorate.rules.yml").read_text()
     assert float(rules.partition("quorate_disk_free_bytes < ")[2].split()[0]) == LOW_DISK_BYTES
+    assert f"(quorate_limit_used_ratio) >= {WARNING_PERCENT / 100}\n" in rules
     for left in (CERTIFICATE_WARNING, CERTIFICATE_ALARM):
         assert f"time() < {left.days} * 86400" in rules
+
+
+def test_notice_of_a_limit_has_the_figure_of_the_node_that_is_furthest():
+    ahead = node("n1", applied_index=9, used_percent={"store": 85})
+    behind = node("n2", applied_index=8, used_percent={"store": 99})
+    [notice] = notices(find_troubles(Facts(now=NOW, nodes=[ahead, behind])), "en", UTC)
+    assert (notice.facts, notice.is_urgent) == (["In use: 85%."], False)
+    assert "Pack the e-mail records" in notice.cure
 
 
 def test_notice_of_a_stopped_node_names_its_full_disk():

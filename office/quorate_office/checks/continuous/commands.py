@@ -4,7 +4,7 @@ import shlex
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
-from quorate_office.checks.continuous.troubles import Kind
+from quorate_office.checks.continuous.troubles import LIMITS, Kind
 
 
 def _(text: str) -> str:
@@ -33,6 +33,7 @@ _DISKS = (Kind.DESK_DISK, Kind.NODE_DISK, Kind.BACKUP_DISK)
 _CERTIFICATES = (Kind.CA_CERTIFICATE, Kind.NODE_CERTIFICATE, Kind.DESK_CERTIFICATE)
 _STOPPED = (*_NODES, *_BACKUPS, Kind.SITE_DOWN)
 _OFF_SITE = (Kind.OFF_SITE,)
+_LIMITS = tuple(LIMITS.values())
 
 
 def commands_for(installation: str, program: str = "quorate", cluster: Path = Path()) -> Commands:
@@ -43,7 +44,7 @@ def commands_for(installation: str, program: str = "quorate", cluster: Path = Pa
     folder = shlex.quote(str(cluster))
     advice: dict[str, list[tuple[Sequence[Kind], str, str]]] = {
         "server": [
-            (_NODES + _CLOCKS, _FIND, "sudo quorate doctor"),
+            (_NODES + _CLOCKS + _LIMITS, _FIND, "sudo quorate doctor"),
             (_SITE, _FIND, "sudo journalctl -n 50 -u caddy -u quorate-web"),
             (_BACKUPS + _OFF_SITE, _FIND, "sudo journalctl -n 50 -u quorate-backup"),
             (_DISKS, _FIND, "sudo du -xh -t 200M /"),
@@ -53,7 +54,7 @@ def commands_for(installation: str, program: str = "quorate", cluster: Path = Pa
             (_CERTIFICATES, _RENEW, "sudo quorate server renew"),
         ],
         "compose": [
-            (_NODES + _CLOCKS, _FIND, "docker compose run --rm cli doctor"),
+            (_NODES + _CLOCKS + _LIMITS, _FIND, "docker compose run --rm cli doctor"),
             (_SITE, _FIND, "docker compose logs caddy"),
             (_BACKUPS + _OFF_SITE, _FIND, "docker compose logs backups"),
             (_DISKS, _FIND, "docker system df"),

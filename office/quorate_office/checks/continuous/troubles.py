@@ -20,6 +20,7 @@ from quorate_office.checks.certificates import Validity
 from quorate_office.checks.clocks import ClockAhead, clock_waits
 from quorate_office.checks.disk_space import is_full, is_low
 from quorate_office.checks.dns_records import Record
+from quorate_office.checks.growing_limits import FULL_PERCENT, nearly_reached
 from quorate_proto.v1.cluster_pb2 import DiskSpace, NodeStatus
 
 CERTIFICATE_WARNING = timedelta(days=30)
@@ -52,6 +53,11 @@ class Kind(StrEnum):
     NODE_CERTIFICATE = auto()
     DESK_CERTIFICATE = auto()
     SITE_CERTIFICATE = auto()
+    STORE_LIMIT = auto()
+    ELECTORATES_LIMIT = auto()
+    AUDIT_LOG_LIMIT = auto()
+    ELECTIONS_LIMIT = auto()
+    ROLL_LIMIT = auto()
 
 
 OF_ONE_DESK = frozenset(
@@ -60,6 +66,14 @@ OF_ONE_DESK = frozenset(
 """The kinds that depend on a desk's own machine or network. Other desks may not see them."""
 _OF_ONE_NODE = frozenset({Kind.NODE_DISK, Kind.NODE_NOT_READY, Kind.NODE_CERTIFICATE})
 _OF_BACKUPS = frozenset({Kind.BACKUP_DISK, Kind.BACKUPS, Kind.NO_BACKUP, Kind.OFF_SITE})
+LIMITS = {
+    "store": Kind.STORE_LIMIT,
+    "electorates": Kind.ELECTORATES_LIMIT,
+    "audit_log": Kind.AUDIT_LOG_LIMIT,
+    "elections": Kind.ELECTIONS_LIMIT,
+    "roll": Kind.ROLL_LIMIT,
+}
+"""The kind for each name of `NodeStatus.used_percent`."""
 
 
 class Key(NamedTuple):
@@ -82,6 +96,7 @@ class Trouble:
         is_urgent: voting or its data are in danger now.
         time: the time of the last backup, or when a certificate expires.
         free_bytes: the space that is left on a disk.
+        used_percent: how much of a limit is used.
         reason: another program's explanation, without secrets.
         has_full_disk: a node that is down had a full disk when it last answered.
         is_planned: the node is being added, restarted or upgraded.
@@ -92,6 +107,7 @@ class Trouble:
     is_urgent: bool = True
     time: datetime | None = None
     free_bytes: int = 0
+    used_percent: int = 0
     reason: str = ""
     has_full_disk: bool = False
     is_planned: bool = False
@@ -150,6 +166,7 @@ def find_troubles(facts: Facts, ongoing: Collection[Key] = ()) -> list[Trouble]:
         *_disk_troubles(facts, ongoing),
         *_backup_troubles(facts),
         *_certificate_troubles(facts),
+        *_limit_troubles(facts),
     ]
     # Without a majority, the site's error only repeats that voting has stopped.
     if facts.site_problem and facts.has_majority:
@@ -165,6 +182,8 @@ def is_visible(key: Key, facts: Facts) -> bool:
         return facts.site is not None
     if key.kind in {*_OF_BACKUPS, Kind.SITE_DOWN, Kind.CLOCK_AHEAD}:
         return facts.has_majority
+    if key.kind in LIMITS.values():
+        return any(node.used_percent for node in facts.nodes or ())
     if key.kind is Kind.NODE_DOWN and facts.site_takes_ballots:
         return facts.has_majority
     if key.kind in _OF_ONE_NODE and facts.nodes is not None:
@@ -234,6 +253,13 @@ def _disk_troubles(facts: Facts, ongoing: Collection[Key]) -> Iterator[Trouble]:
         margin = DISK_MARGIN if key in ongoing else 1
         if disk is not None and is_low(disk, margin):
             yield Trouble(key, is_urgent=is_full(disk), free_bytes=disk.free_bytes)
+
+
+def _limit_troubles(facts: Facts) -> Iterator[Trouble]:
+    for name, percent in nearly_reached(facts.nodes or ()).items():
+        if name in LIMITS:  # a newer node may know more
+            is_reached = percent >= FULL_PERCENT
+            yield Trouble(Key(LIMITS[name]), is_urgent=is_reached, used_percent=percent)
 
 
 def _backup_troubles(facts: Facts) -> Iterator[Trouble]:

@@ -9,7 +9,7 @@ from datetime import tzinfo
 from itertools import groupby
 from typing import NamedTuple
 
-from babel.numbers import format_decimal
+from babel.numbers import format_decimal, format_percent
 
 from quorate_office.checks.continuous.commands import NODE, Commands
 from quorate_office.checks.continuous.history import Entry, Stage
@@ -145,6 +145,32 @@ _SITE_CERTIFICATE = _Words(
     _("Once it has expired, browsers refuse to open the voting site."),
     _("Tell the person who runs your server. Its automatic renewal may be failing."),
 )
+_ROOM_AGAIN = _("The servers have enough room again")
+_USED = _("In use: %(percent)s.")
+_STORE_LIMIT = _Words(
+    _("The room for the desk's data is running out"),
+    _ROOM_AGAIN,
+    _("Once it is full, the desk cannot add members or save changes. Voting goes on."),
+    _(
+        "Open a finished election, and choose “Pack the e-mail records”. The desk does that by "
+        "itself 30 days after the end, or when new e-mails need the room."
+    ),
+)
+_ELECTORATES_LIMIT = _Words(
+    _("The room for lists of voters is running out"),
+    _ROOM_AGAIN,
+    _("Each election keeps its list of voters. Without room for one, no election can open."),
+    _("Open a finished election, and choose “Delete the ballots”. Its result stays."),
+)
+_LASTING_LIMIT = _Words(
+    _("This installation is nearly full"),
+    _ROOM_AGAIN,
+    _("Nothing frees this room. Once it is full, you cannot hold further elections here."),
+    _(
+        "Ask the person who runs your server for a new installation, and import your members "
+        "there. Keep this one for its results."
+    ),
+)
 _LAST_BACKUP = _("The last backup is from %(when)s.")
 _FULL_DISK = _("Server %(name)s does not answer. Its disk was full when it last did.")
 _PLANNED = _("Server %(name)s does not answer. It is being set up or restarted.")
@@ -173,6 +199,14 @@ _KINDS: Mapping[Kind, tuple[_Words, str]] = {
     Kind.NODE_CERTIFICATE: (_CERTIFICATE, _("The certificate of server %(name)s ends %(when)s.")),
     Kind.DESK_CERTIFICATE: (_CERTIFICATE, _("The desk's certificate ends %(when)s.")),
     Kind.SITE_CERTIFICATE: (_SITE_CERTIFICATE, _("It ends %(when)s.")),
+    Kind.STORE_LIMIT: (_STORE_LIMIT, _USED),
+    Kind.ELECTORATES_LIMIT: (_ELECTORATES_LIMIT, _USED),
+    Kind.AUDIT_LOG_LIMIT: (_LASTING_LIMIT, _("The audit log uses %(percent)s of its room.")),
+    Kind.ELECTIONS_LIMIT: (
+        _LASTING_LIMIT,
+        _("Elections and meetings use %(percent)s of their room."),
+    ),
+    Kind.ROLL_LIMIT: (_LASTING_LIMIT, _("The member list's history uses %(percent)s of its room.")),
 }
 """Each kind's notice, and its own line in it. Kinds of one notice are neighbours in `Kind`."""
 _NAMED = {
@@ -342,6 +376,7 @@ def _describe(trouble: Trouble, language: str, zone: tzinfo | None, region: str)
     return translations(language).gettext(text) % {
         "name": trouble.key.subject,
         "free": format_decimal(trouble.free_bytes // 1_000_000, locale=language),
+        "percent": format_percent(trouble.used_percent / 100, locale=language),
         "when": when,
     }
 

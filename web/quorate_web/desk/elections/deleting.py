@@ -69,6 +69,20 @@ async def delete(ctx: DeskContext) -> Response:
 
 
 @desk_page
+async def pack_mail(ctx: DeskContext) -> Response:
+    """Pack a finished election's mail records."""
+    name = ctx.form.value("name")
+    status = await read_status(ctx, name)
+    if not status.may_forget_mail:
+        return redirect("/election", name=name)
+    await asyncio.to_thread(mailer_for(ctx.desk).pack, name)
+    return ctx.show_message(
+        lazy("The e-mail records are packed"),
+        lazy("They still show who was sent which e-mail."),
+    )
+
+
+@desk_page
 async def forget_mail(ctx: DeskContext) -> Response:
     """Delete a finished election's mail records."""
     if not confirmed(ctx):

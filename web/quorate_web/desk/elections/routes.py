@@ -79,6 +79,7 @@ ROUTES = [
     Route("/election/close", elections.close, methods=_POST),
     Route("/election/annul", elections.annul, methods=_POST),
     Route("/election/delete", deleting.delete, methods=_POST),
+    Route("/election/pack-mail", deleting.pack_mail, methods=_POST),
     Route("/election/forget-mail", deleting.forget_mail, methods=_POST),
     Route("/election/publish", elections.publish, methods=_POST),
     Route("/election/confirm", elections.confirm, methods=_POST),
