@@ -16,7 +16,7 @@ from quorate_office.i18n import LANGUAGES
 from quorate_operations.recovery.recover import restore
 from support.nodes.cluster import LocalCluster
 from support.pages import Council
-from support.pages.accessibility import barriers, too_wide
+from support.pages.accessibility import barriers, too_wide, untranslated
 from support.pages.officer import SEALED, open_desk, tour_of_desk
 from support.pages.pictures import save_picture
 from support.pages.tour import Elections, hold_elections, tour
@@ -28,6 +28,7 @@ pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 LOCALES = {"en-GB": barriers, "de-DE": too_wide}
 """The check for each language. German has the same markup, and longer words."""
+DESK_LOCALES = LOCALES | {"fr-FR": untranslated, "es-ES": untranslated}
 
 
 @pytest.fixture(scope="module")
@@ -64,16 +65,19 @@ def desk(council: Council) -> Iterator[str]:
 
 @pytest.mark.extended
 @pytest.mark.timeout(600)  # the longest tour
-@pytest.mark.parametrize("locale", LOCALES)
+@pytest.mark.parametrize("locale", DESK_LOCALES)
 def test_no_page_of_the_desk_keeps_an_officer_out(
     council: Council, desk: str, chromium: Browser, held: Elections, locale: str
 ) -> None:
     here, _, secret = desk.partition("/#")
     window = Window(chromium, here, locale=locale)
     page = window.page
+    findings = []
     for number, name in enumerate(tour_of_desk(window, secret, held, council), 1):
-        assert not LOCALES[locale](page, f"desk {locale}/{number:02} {name}"), name
+        found = DESK_LOCALES[locale](page, f"desk {locale}/{number:02} {name}")
+        findings += [f"{name}: {finding}" for finding in found]
         assert page.locator("h1").count() == 1, name
+    assert not findings, "\n".join(findings)
     assert not window.complaints
     window.context.close()
 
@@ -88,7 +92,7 @@ def test_no_page_after_a_restore_keeps_an_officer_out(
     with ExitStack() as stack, ThreadPoolExecutor(1) as thread:  # Playwright has this one's loop
         thread.submit(stack.enter_context, cluster).result()
         here, _, secret = stack.enter_context(open_desk(tmp_path)).partition("/#")
-        for locale, check in LOCALES.items():
+        for locale, check in DESK_LOCALES.items():
             window = Window(chromium, here, locale=locale)
             window.open("/").fill("#secret", secret)
             window.press("#door button")
@@ -97,6 +101,16 @@ def test_no_page_after_a_restore_keeps_an_officer_out(
             window.open(f"/election?name={held.open}")
             assert not check(window.page, f"desk {locale}/election, restored")
             window.context.close()
+
+
+def test_the_check_finds_english_and_a_button_that_is_cut_off(chromium: Browser) -> None:
+    with chromium.new_page() as page:
+        page.set_content("""<p>Le scrutin <bdi>The board</bdi> est clos.<p>The vote is over.</p>
+            <button style="width: 2rem; overflow: hidden">Enregistrer</button>""")
+        assert untranslated(page, "french") == [
+            "English: The vote is over.",
+            "cut off: Enregistrer",
+        ]
 
 
 def test_the_check_finds_a_barrier_that_only_one_shape_has(chromium: Browser) -> None:

@@ -5,6 +5,7 @@ They never have the election's fingerprint, which trustees must compare by anoth
 
 from collections.abc import Sequence
 
+from quorate_office.i18n import translations
 from quorate_office.letters.wording import Wording
 from quorate_office.mail.compose import html_template
 from quorate_office.mail.message import Mail, one_line
@@ -73,7 +74,8 @@ def compose_note(  # noqa: PLR0913 - one for each part of the mail
         reference=(),
         small_print="",
     )
-    button_text = f"{label}:\n{link}" if link else ""
+    colon = translations(organisation.language).gettext(":")
+    button_text = f"{label}{colon}\n{link}" if link else ""
     blocks = [*paragraphs, button_text, *notes, sender]
     text = "\n\n".join(block for block in blocks if block)
     return Mail("", subject, f"{text}\n", html)

@@ -25,6 +25,7 @@ from quorate_client import (
 )
 from quorate_client.errors import local_error
 from quorate_client.sealed.definition import ClusterFacts, VoterCounts, build_definition
+from quorate_common.messages import message_of
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES
 from quorate_counting.display import quoted
 from quorate_office.code_count import begin_count
@@ -217,7 +218,10 @@ def overview(client: Client, setup: SetupFolder) -> Overview:
     if definition is None:
         warnings = setups.draft_warnings(client, setup, written)
         if step == Step.FREEZE:
-            definition = _preview(client, setup, written)
+            try:
+                definition = _preview(client, setup, written)
+            except LocalError as error:  # the draft's page must open, so that it can be corrected
+                warnings = [*warnings, message_of(error)]
     elif step == Step.ANNOUNCE:
         warnings = receipt_key_warnings(client, definition)
     return Overview(step, missing, definition, warnings, seen)

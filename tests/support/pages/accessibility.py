@@ -54,6 +54,14 @@ def too_wide(page: Page, picture: str) -> list[str]:
     return _too_wide(page, restore_to=page.viewport_size)
 
 
+def untranslated(page: Page, picture: str) -> list[str]:
+    """Like `too_wide`, and also return the English sentences and the buttons that are cut off."""
+    findings = too_wide(page, picture)
+    findings += [f"English: {text}" for text in page.evaluate(_ENGLISH)]
+    findings += [f"cut off: {label}" for label in page.evaluate(_CUT_OFF)]
+    return findings
+
+
 def _too_wide(page: Page, restore_to: ViewportSize | None) -> list[str]:
     page.set_viewport_size(NARROW)
     findings = [f"too wide: {element}" for element in page.evaluate(_TOO_WIDE)]
@@ -66,6 +74,21 @@ def _axe_source() -> str:
     return resources.files("axe_playwright_python").joinpath("axe.min.js").read_text()
 
 
+# Users' own texts, commands and files are marked, and may be English.
+_ENGLISH = r"""() => {
+  const ownText = "[translate=no], bdi, code, pre, textarea, script, style";
+  const englishWord = /\b(the|and|with|your|you|is|are|not|of|this|cannot)\b/i;
+  const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
+  const found = [];
+  while (texts.nextNode()) {
+    const { data, parentElement } = texts.currentNode;
+    if (englishWord.test(data) && !parentElement.closest(ownText)) found.push(data.trim());
+  }
+  return found;
+}"""
+_CUT_OFF = """() => [...document.querySelectorAll("button, .button")]
+  .filter((button) => button.clientWidth > 1 && button.scrollWidth > button.clientWidth + 1)
+  .map((button) => button.textContent.trim())"""
 # Large text needs less contrast: from 18 points, or from 14 if it is bold.
 _LOOKS = """() => [...document.querySelectorAll("body, body *")].map((element) => {
   if (!element.checkVisibility({ visibilityProperty: true })) return "";

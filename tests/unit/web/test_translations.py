@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 from babel.messages.catalog import Catalog
 
+from quorate_counting.registry import METHODS
 from quorate_office import i18n
 from quorate_office.i18n import DESK_LANGUAGES, LANGUAGES, page_form, read_catalogue
 from quorate_office.i18n.plurals import PLURAL
@@ -129,6 +130,20 @@ def test_the_trustees_texts_are_generated_and_need_no_plural_rules() -> None:
     [(path, content)] = generated.items()
     assert path.read_text("utf-8") == content, HINT
     assert not PLURAL.findall(content), "the trustee's page would show these as they are written"
+
+
+def test_the_trustees_page_names_every_method_as_the_results_do() -> None:
+    for method_id, method in METHODS.items():
+        assert trustee_texts()[f"method.{method_id.partition('/')[0]}"] == method.title
+
+
+def test_a_word_with_two_meanings_has_an_entry_for_each(source: Catalog) -> None:
+    assert source.get("Share", "percentage")
+    french = i18n.translations("fr")
+    assert (french.gettext("Share"), french.pgettext("percentage", "Share")) == (
+        "Quote-part",
+        "Taux",
+    )
 
 
 def test_a_new_desk_language_is_one_catalogue(source: Catalog, tmp_path, monkeypatch) -> None:

@@ -3,10 +3,13 @@
     python -m quorate_web.i18n.update        # update every language
     python -m quorate_web.i18n.update sv     # also start the voters' catalogue for Swedish
 
+An empty `sv.po` beside `de.po` is filled with the desk's texts.
+
 New texts get an empty translation, and texts that the source no longer has are dropped.
 
-Python and templates mark their texts in place. Letters, the booth and the trustee's page have
-*keyed* texts instead: a table of English texts, each under a key.
+Python and templates mark their texts in place; `pgettext` tells two meanings of one word apart.
+Letters, the booth and the trustee's page have *keyed* texts instead: a table of English texts, each
+under a key.
 """
 
 import argparse
@@ -95,9 +98,9 @@ def source_texts() -> Catalog:
     source = Catalog()
     for file in (*WEB.rglob("*.py"), *OTHER_SOURCES, *WEB.glob("**/templates/**/*.html")):
         place = file.as_posix().rpartition("/quorate_")[2]  # such as `web/site/app.py`
-        for forms in _extract(file):
+        for context, forms in _extract(file):
             message_id = forms[0] if len(forms) == 1 else (forms[0], forms[1])
-            source.add(message_id, locations=[(place, 0)])
+            source.add(message_id, locations=[(place, 0)], context=context)
     for text in shared_booth_texts():
         source.add(text, locations=[("booth", 0)])
     for text in message_texts().values():
@@ -297,24 +300,27 @@ def _language_names(catalogues: Mapping[str, Catalog]) -> str:
     return json.dumps(names, ensure_ascii=False)
 
 
-def _extract(file: Path) -> Iterator[list[str]]:
-    """Yield each marked text of a module or template: its singular, and its plural if any."""
+def _extract(file: Path) -> Iterator[tuple[str | None, list[str]]]:
+    """Yield each marked text of a module or template: its context, and its singular and plural."""
     if file.suffix == ".py" and not _KEYWORD_CALL.search(file.read_text("utf-8")):
         return  # Most modules mark nothing, and tokenizing them would take seconds.
-    marked: list[str | tuple[str | None, ...] | None]
+    calls: list[tuple[str, str | tuple[str | None, ...] | None]]  # a function, and its arguments
     with file.open("rb") as source:
         if file.suffix == ".py":
-            marked = [text for _, text, _, _ in extract("python", source, KEYWORDS)]
+            calls = [("_", text) for _, text, _, _ in extract("python", source, KEYWORDS)]
         else:
             options = {"trim_blocks": "true", "lstrip_blocks": "true"}
-            marked = [text for _, _, text, _ in babel_extract(source, list(KEYWORDS), (), options)]
-    for text in marked:
+            marked = babel_extract(source, [*KEYWORDS, "pgettext"], (), options)
+            calls = [(function, text) for _, function, text, _ in marked]
+    for function, text in calls:
         if isinstance(text, str):
-            yield [text]
+            yield None, [text]
             continue
         forms = [form for form in text or () if form]  # An argument that is no string is None.
-        if forms:
-            yield forms
+        if function == "pgettext":
+            yield forms[0], forms[1:]
+        elif forms:
+            yield None, forms
 
 
 def _save(language: str, catalogue: Catalog) -> None:

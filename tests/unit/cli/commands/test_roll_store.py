@@ -10,6 +10,7 @@ from quorate_client import Client, LocalError, Unknown
 from quorate_common.files.writing import AtomicFile
 from quorate_office.jobs import code_list
 from quorate_office.jobs.runner import Runner
+from quorate_office.mail.annulment_mail import find_untold_removals
 from quorate_office.meetings.walk_ins import look_alikes
 from quorate_office.roll import credentials, intents, members, roll_copy
 from quorate_office.roll.apply import RollUpdater
@@ -242,6 +243,35 @@ def test_a_reader_who_waited_for_a_copy_of_batches_does_not_repeat_it(client, mo
     monkeypatch.setattr(roll_copy, "_LISTING", wait_for_another_reader())
     assert directory(client).counts().total == 4
     assert not hasattr(Client, "list_voters")
+
+
+def test_an_import_leaves_the_next_reader_nothing_to_list_or_index(client, monkeypatch):
+    monkeypatch.setattr(intents, "INDEXED_AT_ONCE", 400)
+    new = [Entry(line, f"m{line}", "members", shown_as=f"M {line}") for line in range(1001)]
+    RollUpdater(client, open_codes(FILE)).apply(Plan(new=new))
+    with monkeypatch.context() as patch:
+        patch.delattr(Client, "list_voters")
+        reader = directory(client)
+    indexed = reader.store.query("SELECT * FROM members ORDER BY login")
+    assert len(indexed) == 1003
+    reader.rebuild()
+    assert reader.store.query("SELECT * FROM members ORDER BY login") == indexed
+
+
+def test_a_name_that_never_reached_the_nodes_leaves_the_copy_again(client, monkeypatch):
+    def lose(*_):
+        raise Unknown("no answer", b"")
+
+    with monkeypatch.context() as patch:
+        patch.setattr(Client, "put_voter_details", lose)
+        with pytest.raises(Unknown):
+            RollUpdater(client, open_codes(FILE)).publish(names={"Ann": "Ann Lee"})
+    assert directory(client).get("Ann").display_name == "Ann"
+
+
+def test_looking_for_untold_removals_does_not_read_the_members(client, monkeypatch):
+    monkeypatch.delattr(roll_copy.RollCopy, "catch_up")
+    assert find_untold_removals(client, open_codes(FILE)) == []
 
 
 def test_a_group_is_dropped_without_reading_the_list(client, monkeypatch):

@@ -131,7 +131,12 @@ def _zone_label(zone: str) -> str:
 
 def _region_options(language: str) -> list[tuple[str, str]]:
     """Return the regions with their names, by name, after an empty option."""
-    regions = sorted(region_names(language).items(), key=lambda region: fold(region[1]))
+
+    def sort_key(region: tuple[str, str]) -> list[str]:
+        _code, name = region
+        return [fold(word) for word in name.split()]  # `fold` alone would reorder the words
+
+    regions = sorted(region_names(language).items(), key=sort_key)
     return [("", ""), *regions]
 
 

@@ -3,11 +3,11 @@
 
 import { fromUtf8 } from "../../booth/formats/bytes.js";
 import { formatWeight } from "../../booth/formats/definition.js";
-import { isCumulative, maxScoreOf, votesToSpread } from "../../booth/formats/questions.js";
+import { isCumulative, isMotion, maxScoreOf, votesToSpread } from "../../booth/formats/questions.js";
 import { make, verbatim } from "../../booth/ui/dom.js";
 import { threshold } from "../../booth/formats/trustees.js";
 import { hint, more } from "./components.js";
-import { duration, language, say } from "./i18n.js";
+import { duration, language, plain, say } from "./i18n.js";
 
 /** @typedef {import("../../booth/formats/definition.js").Definition} Definition */
 
@@ -45,6 +45,23 @@ function rules(definition) {
   };
 }
 
+/** Return a method's name in words. A later version keeps its number. @param {string} method */
+function methodName(method) {
+  const [name, version = "1"] = method.split("/");
+  const words = plain(`method.${name}`) ?? name;
+  return version === "1" ? words : `${words} (${version})`;
+}
+
+/**
+ * Return a choice as voters read it: a motion's usual ones are translated.
+ *
+ * @param {import("../../booth/formats/questions.js").Question} question
+ * @param {string} choice
+ */
+function choiceName(question, choice) {
+  return isMotion(question) ? (plain(`choice.${choice}`) ?? choice) : choice;
+}
+
 /** @param {import("../../booth/formats/questions.js").Question} question */
 function questionCard(question) {
   const { text, choices, max_yes, method, seats = 1 } = question;
@@ -52,8 +69,8 @@ function questionCard(question) {
     "section",
     { class: "card asked" },
     verbatim("h3", text),
-    make("ul", {}, choices.map((choice) => verbatim("li", choice))),
-    hint("summary.method", { method: method.replace(/\/1$/, ""), seats }),
+    make("ul", {}, choices.map((choice) => verbatim("li", choiceName(question, choice)))),
+    hint("summary.method", { method: methodName(method), seats }),
     isCumulative(question) && hint("summary.votes", { votes: votesToSpread(question), best: maxScoreOf(question) }),
     question.write_ins && hint("summary.write-ins"),
     max_yes && hint("summary.max-yes", { most: max_yes }),
