@@ -55,6 +55,7 @@ from support.processes import programs
 
 NAME, CANDIDATES = "President", ("Ann Archer", "Ben Bold", "Cleo Cedar")
 GIVEN = ("Agnes", "Björn", "Chloé", "Dmitri", "Esther", "Farid", "Gudrun")
+SENDER = "vote@example.org"
 ELECTION = f"/election?name={NAME}"
 TURNOUT, AT_ONCE, ATTEMPTS = 0.6, 64, 10
 POLL_S = 2.0
@@ -118,9 +119,13 @@ class _Session(StreamRequestHandler):
             mail += part
         text = mail.partition(b"Content-Transfer-Encoding: ")[2].replace(b"\n..", b"\n.")
         body = a2b_qp(text) if text.startswith(b"quoted-printable") else text
+        if address != SENDER:  # it gets the desk's alerts, as about a store that is nearly full
+            self._note(address, body)
+        self.wfile.write(b"250 2.0.0 Ok: queued as 4Z1q2w3E4rz9s\r\n")  # as Postfix, and stored
+
+    def _note(self, address: str, body: bytes) -> None:
         self.server.links[address] = re.search(rb"https://\S+", body)[0].decode()
         self.server.counts[address] += 1
-        self.wfile.write(b"250 2.0.0 Ok: queued as 4Z1q2w3E4rz9s\r\n")  # as Postfix, and stored
 
 
 class Installation(ExitStack):
@@ -151,7 +156,7 @@ class Installation(ExitStack):
         self._spawn("caddy", *caddy_command(self.folder, front, ports))
         self.command(
             *("organisation", "set", "--name=Union", "--contact=Secretary", f"--url={self.site}"),
-            *("--from=vote@example.org", f"--smtp={self.sink.url}"),
+            *(f"--from={SENDER}", f"--smtp={self.sink.url}"),
         )
         here = f"http://127.0.0.1:{self._desk_port}"
         options = {"follow_redirects": True, "timeout": self.timeout_s, "trust_env": False}

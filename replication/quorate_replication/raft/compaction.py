@@ -166,7 +166,13 @@ def _has_room(transfer: _Transfer) -> bool:
 
 
 MAX_LOG_BYTES = 64 << 20
-"""A snapshot is due when the log's commands exceed this size."""
+"""A snapshot is due when the log's commands exceed this size, and that of the last snapshot.
+
+Without the second condition, a state ten times as large would be written ten times as often, at a
+hundred times the cost.
+"""
+MAX_LOG_GROWTH = 3
+"""However large the snapshot is, the log stays within this multiple of MAX_LOG_BYTES."""
 MAX_RETAINED_BYTES = 256 << 20
 """The most that the log retains for lagging followers."""
 RETRY_S = 5.0
@@ -217,6 +223,7 @@ class Snapshotter:
         self._incoming: _Incoming | None = None
         header = store.header()
         self._snapshot_index = 0 if header is None else header.index  # the snapshot's last entry
+        self._snapshot_bytes = 0 if header is None else header.size
 
     # ------------------------------------------------------------------ writing our own
 
@@ -253,7 +260,8 @@ class Snapshotter:
         is_requested = self._snapshot_index < self._requested_index <= raft.applied_index
         if new_entries >= self._snapshot_entries or self._forced or is_requested:
             return True
-        if raft.wal.content_bytes <= MAX_LOG_BYTES:
+        max_log_bytes = max(MAX_LOG_BYTES, self._snapshot_bytes)
+        if raft.wal.content_bytes <= min(max_log_bytes, MAX_LOG_GROWTH * MAX_LOG_BYTES):
             return False
         # A large log calls for a snapshot only if most of it could then be dropped. Otherwise one
         # snapshot would follow another.
@@ -288,6 +296,7 @@ class Snapshotter:
             self._not_before = self._raft.now() + RETRY_S
             return
         self._snapshot_index = max(self._snapshot_index, header.index)
+        self._snapshot_bytes = header.size
         self.took_s = self._raft.now() - self._began_at
         log.info("snapshot at index %d: %d bytes", header.index, header.size)
         self._compact()
@@ -434,6 +443,7 @@ class Snapshotter:
         # `restore` swaps the state at once. Only freeing the old one is left to the background.
         self._background.run(self._machine.restore(state), lambda _: None)
         self._snapshot_index = message.index
+        self._snapshot_bytes = message.size
         raft.applied_index = message.index
         log.info("snapshot of %s installed at index %d", peer, message.index)
         self._on_installed(message.index)

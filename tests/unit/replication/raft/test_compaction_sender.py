@@ -82,6 +82,21 @@ def test_a_full_log_that_cannot_be_compacted_causes_no_repeated_snapshots(
     assert member.store.header() == written
 
 
+@pytest.mark.parametrize(("growth", "fewest", "most"), [(1, 15, 30), (3, 7, 14), (1000, 3, 6)])
+def test_a_growing_state_is_written_less_often_up_to_a_limit(
+    lone: MakeLone, monkeypatch: pytest.MonkeyPatch, growth: int, fewest: int, most: int
+) -> None:
+    monkeypatch.setattr(compaction, "MAX_LOG_BYTES", 1000)
+    monkeypatch.setattr(compaction, "MAX_LOG_GROWTH", growth)
+    member = lone(0, 1, term=1, snapshot_entries=10_000)
+    snapshots = set()
+    for _ in range(100):
+        applied(member, 4)
+        member.later.finish()
+        snapshots.add(member.store.header())
+    assert fewest <= len(snapshots - {None}) <= most
+
+
 def test_the_last_chunk_is_resent_if_a_complete_transfer_is_not_answered(lone: MakeLone) -> None:
     leader = leader_with_snapshot(lone)
     leader.receive("n3", AppendReply(2, 2, success=False, reset=True))
