@@ -133,6 +133,21 @@ def test_the_desks_the_elections_and_the_meeting_go_on(user):
         finish_meeting(user, kept)
 
 
+@pytest.mark.extended
+def test_its_mailings_are_packed_and_other_desks_repeat_none(user):
+    def who_was_sent_what():
+        [batch] = user.ask("mail", "status", "skipper")["mails"]
+        fields = ("voter", "email", "state", "sent_on")
+        return sorted([voter[field] for field in fields] for voter in batch["voters"])
+
+    kept = expected(user)
+    with kept_ports(), user.cluster():
+        before = who_was_sent_what()
+        assert user.ask("mail", "pack", "skipper")["packed"] >= len(kept["invited"]) > 0
+        assert who_was_sent_what() == before
+        check_other_desks(user, kept)
+
+
 def test_the_encrypted_backup_restores_the_office_with_its_codes_and_marks(user):
     kept, restored = expected(user), user.at("new")
     for name in ("expected.json", "jetty-Amir.ballot"):

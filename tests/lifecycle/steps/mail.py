@@ -7,8 +7,11 @@ from functools import partial
 from lifecycle.installation import RefusedError
 from lifecycle.steps.corrections import admit_latecomers, post_notice
 from lifecycle.steps.sign_in import sign_in_to
+from quorate_office.mail import Mailer
+from quorate_office.mail.ledger import BusyError
 from quorate_office.store.database import Store
 from quorate_office.store.locks import retrying
+from support.nodes.cluster import eventually
 
 
 def _uninvited(world, occasion):
@@ -32,6 +35,21 @@ def invite(world, choose, occasion):
         post.deliver_letters(occasion, *world.officer.print_letters(occasion))
     missed = _uninvited(world, occasion)
     assert not missed, f"no letter invites {missed} to {occasion}"
+    if choose.chance(f"pack {occasion}", 0.3):
+        _pack(world, occasion)
+
+
+def _pack(world, occasion):
+    """Pack an occasion's mail early, so that the later steps must work without its rows."""
+
+    def try_packing():
+        with suppress(BusyError):  # a desk's sender may not have let go yet
+            Mailer(world.installation.folder).pack(occasion.name)
+            return True
+        return False
+
+    world.log(f"the mail of {occasion} is packed")
+    eventually(try_packing, "no other sender has the queue")
 
 
 def _leave_mail_to_the_steps(world, occasion):
