@@ -16,6 +16,7 @@ from quorate_record.formats.booth_manifest import hash_of, write_manifest
 from support.browsers.booth_server import FILES, Site, serving
 from support.browsers.web_app import web_app
 from support.nodes.cluster import LocalCluster, eventually
+from support.pages.scriptless_officer import officer_at_desk
 from support.processes.cli_user import Desk
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
@@ -128,6 +129,24 @@ def test_a_club_holds_a_sealed_election_and_one_trustee_loses_her_key(
             return desk.type("audit", "board.qrecord", "--election", e).endswith("wrong.\n")
 
         eventually(is_signed, "an audit finds nothing wrong")
+
+
+@pytest.mark.extended
+def test_draft_with_too_few_voters_still_opens_at_the_desk(tmp_path, capsys, monkeypatch):
+    desk = Desk(capsys)
+    club = Club(desk, tmp_path, monkeypatch)
+    with LocalCluster(club.office / "cluster", nodes=1):
+        monkeypatch.chdir(club.office)
+        Path("members.csv").write_text("name,group\nAnn,members\nBob,members\n")
+        desk.type("roll", "import", "members.csv", "--codes", "letters.csv")
+        write_board(club.office, 3600)
+        club.officer("draft", "board.toml")
+        for name in TRUSTEES:
+            club.trustee(name, "new", file=club.office / "board.draft.json", gives=".keys.json")
+        with officer_at_desk(club.office) as officer:
+            page = officer.open("/sealed?file=board.toml")
+            assert "Only 2 may vote" in page
+            assert "Edit the draft" in officer.page.links
 
 
 def define(desk: Desk, club: Club) -> None:

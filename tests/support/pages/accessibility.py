@@ -76,8 +76,9 @@ def _axe_source() -> str:
 
 # Users' own texts, commands and files are marked, and may be English.
 _ENGLISH = r"""() => {
-  const ownText = "[translate=no], bdi, code, pre, textarea, script, style";
-  const englishWord = /\b(the|and|with|your|you|is|are|not|of|this|cannot)\b/i;
+  const ownText = `[translate=no], [dir=auto]:not([lang=en]), bdi, option,
+    code, pre, textarea, script, style`;
+  const englishWord = /(?<!\p{L})(the|and|with|your|you|is|are|not|of|this|cannot)(?!\p{L})/iu;
   const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
   const found = [];
   while (texts.nextNode()) {

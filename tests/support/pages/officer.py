@@ -113,7 +113,9 @@ def _drafting(window: Window, name: str) -> Iterator[str]:
     for field, text in texts.items():
         page.fill(f"[name='{field}']", text)
     # The preview follows the typing.
-    page.wait_for_selector("#ballot-preview .hint >> text=/\\b2 (seats|Sitze|Plätze)/")
+    page.wait_for_selector(
+        "#ballot-preview .hint >> text=/\\b2 (seats|Sitze|Plätze|sièges|puestos)/"
+    )
     page.click("button[value=add-motion]")
     page.wait_for_selector("[name='q1.text']:focus")  # the focus moves to the new question
     page.fill("[name='q1.text']", "Raise the fee?")
@@ -164,7 +166,8 @@ def _keeping_the_roll(window: Window, name: str) -> Iterator[str]:
     window.press("#columns button")
     yield "list, with mistakes"
     upload(f"name,group,paid\n{name},staff,yes\nLapsed,staff,no\n")
-    page.uncheck("#filters label:has-text('no') input")
+    if not page.locator("#filters > .tick [name=keep]").count():  # else an earlier tour has chosen
+        page.uncheck("#filters label:has-text('no') input")
     yield "list, columns"
     window.press("#columns button")
     yield "list"

@@ -78,6 +78,15 @@ def test_a_value_that_looks_like_a_placeholder_stays_text() -> None:
     assert name in GERMAN.render(error_text(Message("", code="guest-gives", name=name)))
 
 
+def test_the_systems_usual_reason_is_translated_and_any_other_quoted() -> None:
+    def shown(reason):
+        message = Message("", code="mail-unreachable", server="smtp://mail", reason=reason)
+        return GERMAN.render(error_text(message))
+
+    assert "Verbindung abgelehnt" in shown("Connection refused")
+    assert "Out of paper" in shown("Out of paper")
+
+
 def test_every_code_has_a_german_text_with_the_same_parameters() -> None:
     for code, params, _ in source_messages():
         english = ERROR_TEXTS[code].text

@@ -433,7 +433,7 @@ async def _show_form(  # noqa: PLR0913 - the form, and what to point out in it
         voter_options=voter_options,
         asks_weighting=has_weights or form.value("weighted") == "no",
         has_lasting_codes=has_lasting_codes,
-        zones=zone_options(form.value("zone")),
+        zones=zone_options(form.value("zone"), ctx.language),
         labels=LABELS,
         methods=METHOD_NAMES,
         method_fields=METHOD_FIELDS,

@@ -3,9 +3,10 @@
 import asyncio
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from functools import cache, partial
+from functools import cache, lru_cache, partial
 from zoneinfo import available_timezones
 
+from babel import Locale
 from starlette.responses import RedirectResponse, Response
 
 from quorate_office.i18n import SOURCE_LANGUAGE
@@ -24,6 +25,7 @@ from quorate_web.server.i18n import lazy
 from quorate_web.server.page import Page
 from quorate_web.server.request import redirect
 
+_MAX_CACHED_ZONE_LISTS = 16
 _AREAS = frozenset(
     {
         "Africa",
@@ -117,26 +119,31 @@ def _place_zones() -> frozenset[str]:
     return frozenset(zone for zone in available_timezones() if zone.partition("/")[0] in _AREAS)
 
 
-def zone_options(chosen: str) -> list[tuple[str, str]]:
+@lru_cache(_MAX_CACHED_ZONE_LISTS)
+def zone_options(chosen: str, language: str) -> Sequence[tuple[str, str]]:
     """Return the time zones with their labels, by city, so that typing a city finds it."""
     zones = _place_zones() | {"UTC", chosen or "UTC"}
-    return [(zone, _zone_label(zone)) for zone in sorted(zones, key=_zone_label)]
+    options = [(zone, _zone_label(zone, language)) for zone in zones]
+    return sorted(options, key=lambda option: (_sort_key(option[1]), option))
 
 
-def _zone_label(zone: str) -> str:
+def _zone_label(zone: str, language: str) -> str:
     """Return "New York (America)" for `America/New_York`."""
     area, _, city = zone.replace("_", " ").rpartition("/")
-    return f"{city} ({area})" if area else city
+    if not area:
+        return city
+    if language != SOURCE_LANGUAGE:
+        city = Locale.parse(language).time_zones.get(zone, {}).get("city", city)
+    return f"{city} ({area})"
+
+
+def _sort_key(name: str) -> list[str]:
+    return [fold(word) for word in name.split()]  # `fold` alone would reorder the words
 
 
 def _region_options(language: str) -> list[tuple[str, str]]:
     """Return the regions with their names, by name, after an empty option."""
-
-    def sort_key(region: tuple[str, str]) -> list[str]:
-        _code, name = region
-        return [fold(word) for word in name.split()]  # `fold` alone would reorder the words
-
-    regions = sorted(region_names(language).items(), key=sort_key)
+    regions = sorted(region_names(language).items(), key=lambda region: _sort_key(region[1]))
     return [("", ""), *regions]
 
 
@@ -228,7 +235,7 @@ async def public_settings(ctx: DeskContext) -> Response:
 def _show_form(ctx: DeskContext, filled: FormFields, errors: Sequence[FieldError] = ()) -> Response:
     page = SettingsPage(
         organisation=ctx.desk.organisation,
-        zones=zone_options(ctx.zone),
+        zones=zone_options(ctx.zone, ctx.language),
         regions=_region_options(ctx.language),
         max_word_chars=MAX_WORD_CHARS,
         default_colour=USUAL_COLOUR,

@@ -23,6 +23,7 @@ from quorate_web.server.i18n.errors import (
     sets,
     shares,
     store,
+    system,
 )
 
 EXTRACTED_FILE = Path(__file__).with_name("extracted.json")
@@ -49,7 +50,12 @@ def error_text(message: str) -> Text:
         return Text(message, untranslated=True)
     params: dict[str, object] = {}
     for name, value in message.params.items():
-        params[name] = error_text(value) if isinstance(value, Message) else str(value)
+        if isinstance(value, Message):
+            params[name] = error_text(value)
+        elif name == "reason" and str(value) in system.REASONS:
+            params[name] = system.REASONS[str(value)]
+        else:
+            params[name] = str(value)
     return Text(ERROR_TEXTS[message.code].text, params)
 
 
