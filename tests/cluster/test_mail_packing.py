@@ -57,13 +57,17 @@ def quorate(*words, status=0):
     assert main([*words, "--cluster=cluster"]) == status
 
 
-def announce(name):
+def write_file(name):
     ends = (datetime.now(UTC) + timedelta(days=60)).isoformat(timespec="seconds")
     Path(f"{name}.toml").write_text(
         f'name = "{name}"\ngroups = ["members"]\nends = {ends}\nsealed = false\n'
         'title = "Board"\ncodes = "election"\nclose_by_hand = true\n'
         '[[questions]]\ntext = "Who?"\nchoices = ["Ann", "Ben"]\n'
     )
+
+
+def announce(name):
+    write_file(name)
     quorate("election", "draft", f"{name}.toml")
     quorate("election", "announce", name, "--yes")
 
@@ -160,6 +164,8 @@ def test_desk_packs_an_election_30_days_after_its_end(folder, monkeypatch):
 def test_new_mail_packs_ended_elections_until_it_fits(folder, monkeypatch, capsys):
     for name in ("current", "first", "second"):
         invite(name)
+    write_file("drafted")
+    quorate("mail", "notice", "drafted.toml", "--yes")  # its bounces are still to come
     close("first")
     close("second")
     announce("run-off")
@@ -168,7 +174,7 @@ def test_new_mail_packs_ended_elections_until_it_fits(folder, monkeypatch, capsy
     monkeypatch.setattr(queue, "SAVED_AT_ONCE", 2)  # so that the room is checked
 
     assert json_of(capsys, "mail", "invite", "run-off", "--yes")["sent"] == MEMBERS
-    assert unpacked(folder) == {"current", "second", "run-off"}
+    assert unpacked(folder) == {"current", "drafted", "second", "run-off"}
     assert Mailer(folder).batches("first")[0].counts[State.SENT] == MEMBERS
 
 

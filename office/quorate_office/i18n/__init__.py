@@ -142,7 +142,10 @@ class _WithSharesWord(NullTranslations):
         return self._variant(message) if message in VARIANTS else super().gettext(message)
 
     def pgettext(self, context: str, message: str) -> str:
-        return self._variant(message) if message in VARIANTS else super().pgettext(context, message)
+        is_keyed = ":" in context  # any other context gives a word another meaning
+        if is_keyed and message in VARIANTS:
+            return self._variant(message)
+        return super().pgettext(context, message)
 
     def _variant(self, english: str) -> str:
         if english not in self._variants:

@@ -4,7 +4,8 @@ Rule 1. A desk packs an election's batches PACK_AFTER_S after its end. A batch t
         bounces waits.
 Rule 2. If a shared store has no room for new mail, the elections that have ended are packed at
         once, the earliest first, until it has.
-Rule 3. Mail about a name that the cluster does not know, such as a draft's, ends with its batch.
+Rule 3. Mail about a name that the cluster does not know, such as a draft's, ends with its last
+        batch, once that can get no more bounces.
 Rule 4. A call for nominations ends at its deadline. Its news stay whole, since a `code_hash` there
         says what the member has been told.
 """
@@ -37,6 +38,8 @@ class _Ended(NamedTuple):
 
 def pack_election(folder: Path, election: str, zone: tzinfo | None) -> int:
     """Pack an election's mail now, and return the number of deliveries. Raises LocalError."""
+    if election.startswith(MAIL_PREFIX):  # only the desk applies rule 4
+        return 0
     with MailQueue.open(folder, create=False) as queue:
         batches = [batch.id for batch in queue.unpacked_batches() if batch.election == election]
         if not batches:
@@ -95,7 +98,8 @@ def _find_ended(client: Client, folder: Path, batches: Sequence[Batch]) -> list[
         try:
             ended_at = _end_of(client, folder, name)
         except NotFound:  # rule 3
-            ended_at = own_batches[-1].created
+            last_bounce_at = own_batches[-1].created + BOUNCE_WINDOW_S
+            ended_at = own_batches[-1].created if last_bounce_at < time.time() else None
         if ended_at is not None:
             ended_elections.append(_Ended(ended_at, own_batches))
     return sorted(ended_elections, key=lambda ended: ended.ended_at)

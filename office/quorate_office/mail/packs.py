@@ -5,7 +5,7 @@ a member's roll number, and short hashes of the address and the code. An *addres
 number, address and name. The code list has the present ones, and `mail_addressees` the former.
 
 Rule 1. Only a delivery that is SENT or has NO_ADDRESS is packed, and only if its voter has a number
-        in a code list. All others stay whole.
+        in a code list: in a shared store, the one that all desks have. The rest stay whole.
 Rule 2. A voter has a row or an entry in a batch, never both. One transaction replaces one by the
         other.
 Rule 3. An entry's address is that of the addressee with its number and hash. So a changed address
@@ -25,7 +25,13 @@ from typing import NamedTuple
 from quorate_office.mail.deliveries import Delivery, State
 from quorate_office.store.database import Store
 from quorate_office.store.locks import retrying
-from quorate_office.store.schema.mail import CATEGORY_OF, PACK_ENTRY_BYTES
+from quorate_office.store.schema.mail import (
+    CATEGORY_OF,
+    HAS_PACKABLE_NUMBER,
+    PACK_ENTRY_BYTES,
+    PACK_NUMBER_BYTES,
+)
+from quorate_office.store.schema.members import OWN_LIST
 
 # ruff: noqa: S608 - only constants are put into statements
 
@@ -33,20 +39,21 @@ PACKED_STATES = (State.SENT, State.NO_ADDRESS)
 ENTRIES_PER_PACK = 200
 """A shared store pads a record to a power of two. This many nearly fill 2 KiB."""
 _PACKED_AT_ONCE = 10 * ENTRIES_PER_PACK
-_NUMBER_BYTES = 5  # an import gives numbers of twelve digits
 _ADDRESS_BYTES = 3
-_CODE_BYTES = PACK_ENTRY_BYTES - _NUMBER_BYTES - _ADDRESS_BYTES
-_ENTRY = Struct(f"{_NUMBER_BYTES}s{_ADDRESS_BYTES}s{_CODE_BYTES}s")
+_CODE_BYTES = PACK_ENTRY_BYTES - PACK_NUMBER_BYTES - _ADDRESS_BYTES
+_ENTRY = Struct(f"{PACK_NUMBER_BYTES}s{_ADDRESS_BYTES}s{_CODE_BYTES}s")
+_FEW_NUMBERS = 20
 _NO_CODE = bytes(_CODE_BYTES)
 _IN_LIST = "IN (SELECT value FROM json_each(?1))"
-_HAS_NUMBER = f"+number BETWEEN 1 AND {256**_NUMBER_BYTES - 1}"
 _ADDRESSEES = f"""
     SELECT number, email, login, iif(shown_as = '', login, shown_as) FROM codes
-    WHERE {_HAS_NUMBER} AND {{condition}}
-    UNION ALL SELECT number, address, login, name FROM mail_addressees
-    WHERE {_HAS_NUMBER} AND {{condition}}"""
+    WHERE {HAS_PACKABLE_NUMBER} AND {{condition}}
+    UNION ALL SELECT number, address, login, name FROM mail_addressees WHERE {{condition}}"""
 """The present addressees, and then the former ones."""
-_IS_LISTED = f"EXISTS (SELECT 1 FROM codes WHERE login = voter AND {_HAS_NUMBER})"
+_IS_VOTERS_ENTRY = f"""login = voter AND {HAS_PACKABLE_NUMBER}
+    AND (+list = '{OWN_LIST}' OR NOT EXISTS (SELECT 1 FROM office_head))"""
+"""The condition of rule 1 for a row of `codes`. Only a shared store has an `office_head`."""
+_IS_LISTED = f"EXISTS (SELECT 1 FROM codes WHERE {_IS_VOTERS_ENTRY})"
 _PACKABLE = f"""SELECT rowid FROM mail_deliveries
     WHERE batch = ? AND category = ? AND {_IS_LISTED} ORDER BY rowid"""
 _CATEGORIES = tuple(CATEGORY_OF[state] for state in PACKED_STATES)
@@ -56,7 +63,7 @@ HAS_PACKABLE = f"""EXISTS (SELECT 1 FROM mail_deliveries
 _WITH_NUMBERS = f"""
     SELECT d.rowid, number, voter, name, address, code_hash, changed, email
     FROM json_each(?) CROSS JOIN mail_deliveries d ON d.rowid = value
-    CROSS JOIN codes ON login = voter AND {_HAS_NUMBER}
+    CROSS JOIN codes ON {_IS_VOTERS_ENTRY}
     WHERE +batch = ? AND state = ? ORDER BY d.rowid, email != address"""
 """Of a voter who is in several code lists, the entry with the mail's address comes first."""
 
@@ -82,7 +89,7 @@ class _WholeMail(NamedTuple):
     @property
     def entry(self) -> bytes:
         code = bytes.fromhex(short_code_hash(self.code_hash)) or _NO_CODE
-        return self.number.to_bytes(_NUMBER_BYTES) + _hash_address(self.address) + code
+        return self.number.to_bytes(PACK_NUMBER_BYTES) + _hash_address(self.address) + code
 
 
 def short_code_hash(code_hash: str) -> str:
@@ -113,6 +120,8 @@ class Packs:
             addressees = self._addressees(only) if packs else {}
         deliveries = list[Delivery]()
         for state, changed, entries in packs:
+            if not _may_have(entries, addressees):
+                continue
             for number, address_hash, code in _ENTRY.iter_unpack(entries):
                 if number in addressees:
                     addressee = _choose(addressees[number], address_hash)
@@ -154,8 +163,10 @@ class Packs:
             packs = self._store.query(query, (json.dumps(list(batches)),))
             numbers = self._addressees(voters) if packs else {}
             for batch, serial, entries in packs:
+                if not _may_have(entries, numbers):
+                    continue
                 kept = b"".join(
-                    entry for entry in _split(entries) if entry[:_NUMBER_BYTES] not in numbers
+                    entry for entry in _split(entries) if entry[:PACK_NUMBER_BYTES] not in numbers
                 )
                 if not kept:
                     delete = "DELETE FROM mail_packs WHERE batch = ? AND serial = ?"
@@ -168,9 +179,11 @@ class Packs:
         """Delete the former addressees that no entry needs."""
         with self._store.transaction() as database:
             unused: dict[bytes, tuple[int, str]] = {}  # by the beginning of their entries
-            query = f"SELECT number, address FROM mail_addressees WHERE {_HAS_NUMBER}"
-            for number, address in self._store.query(query):
-                unused[number.to_bytes(_NUMBER_BYTES) + _hash_address(address)] = number, address
+            for number, address in self._store.query("SELECT number, address FROM mail_addressees"):
+                unused[number.to_bytes(PACK_NUMBER_BYTES) + _hash_address(address)] = (
+                    number,
+                    address,
+                )
             if not unused:
                 return
             for (entries,) in database.execute("SELECT entries FROM mail_packs"):
@@ -188,7 +201,7 @@ class Packs:
             rows = self._store.query(query, (json.dumps(list(logins)),))
         by_number = defaultdict[bytes, list[_Addressee]](list)
         for number, address, login, name in rows:
-            by_number[number.to_bytes(_NUMBER_BYTES)].append(_Addressee(address, login, name))
+            by_number[number.to_bytes(PACK_NUMBER_BYTES)].append(_Addressee(address, login, name))
         return by_number
 
     def _packable(self, batch: int, state: State) -> list[int]:
@@ -232,6 +245,11 @@ class Packs:
 
 def _hash_address(address: str) -> bytes:
     return sha256(address.encode()).digest()[:_ADDRESS_BYTES]
+
+
+def _may_have(entries: bytes, numbers: Collection[bytes]) -> bool:
+    """Rule out a pack quickly. For a few numbers, searching it is faster than reading it."""
+    return len(numbers) > _FEW_NUMBERS or any(number in entries for number in numbers)
 
 
 def _split(entries: bytes) -> Iterator[bytes]:

@@ -6,6 +6,7 @@ from hashlib import sha256
 from quorate_client.errors import LocalError
 from quorate_office.mail.packs import short_code_hash
 from quorate_office.mail.queue import (
+    DAY_S,
     FAILED,
     PENDING,
     WRONG_ADDRESS,
@@ -95,10 +96,15 @@ def _new_delivery(letter: Letter, kind: Kind, earlier_failure: Delivery | None) 
 def failed_addresses(deliveries: Iterable[Delivery]) -> dict[tuple[str, str], Delivery]:
     """Return the addresses whose latest mail failed, by login id and address."""
     latest: dict[tuple[str, str], Delivery] = {}
-    for delivery in sorted(deliveries, key=lambda delivery: delivery.changed):
+    for delivery in sorted(deliveries, key=_earliest_time):
         if delivery.state == State.SENT or delivery.state in FAILED:
             latest[delivery.voter, delivery.address] = delivery
     return {key: delivery for key, delivery in latest.items() if delivery.state in FAILED}
+
+
+def _earliest_time(delivery: Delivery) -> float:
+    """A packed mail's time of day is unknown, so it must not hide a failure of the same day."""
+    return delivery.changed - DAY_S if delivery.is_packed else delivery.changed
 
 
 def stalled_addresses(deliveries: Sequence[Delivery]) -> set[tuple[str, str]]:

@@ -21,7 +21,6 @@ from quorate_client import (
     RollChange,
     RollChanged,
     Unknown,
-    VoterKey,
     validation,
 )
 from quorate_client.api.roll import MAX_BATCH_CHANGES
@@ -39,9 +38,11 @@ from quorate_office.roll.roll_copy import (
     accepts,
     code_state,
     in_pages,
+    public_key_of,
     voters_by_number,
 )
 from quorate_office.roll.stored_codes import Intent
+from quorate_proto.signing.codes import derive_seeds
 from quorate_proto.signing.roll import Add, Change, Reissue, Remove, hash_name
 from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.roll_pb2 import Voter
@@ -363,7 +364,8 @@ def _store_details(codes: CodeList, entries: Iterable[Entry]) -> int:
 
 def public_keys_of(letter: Letter, cluster: bytes) -> tuple[bytes, bytes]:
     """Return the public keys that a letter's code derives."""
-    return VoterKey.from_code(letter.name, letter.code, cluster).public_pair
+    seeds = derive_seeds(letter.code, cluster, letter.name)  # a listed code needs no checking
+    return public_key_of(seeds.login), public_key_of(seeds.ballot)
 
 
 def open_elections(client: Client, moved: AbstractSet[str]) -> Iterator[str]:

@@ -38,7 +38,7 @@ PAGE_SIZE = MAX_LISTED_NUMBERS
 _MAX_FOLLOWED_ROWS = 50  # each may have 500 changes, and all are read at once
 _ATTEMPTS = 3
 INDEXED_AT_ONCE = 10_000  # a transaction rewrites most pages of each index, however few its rows
-_CACHE_KIB = 16_000
+_CACHE_KIB = 32_000
 _MEMBER_COLUMNS = 17
 _INSERT_MEMBER = f"INSERT INTO members VALUES ({', '.join('?' * _MEMBER_COLUMNS)})"  # noqa: S608
 _KEYS_VERSION = b"2"
@@ -64,9 +64,12 @@ def accepts(voter: Voter, letter: Letter, cluster: bytes) -> bool:
     """Return whether a letter's code derives the voter's current login key."""
     if not letter.code:
         return False
-    seed = derive_seeds(letter.code, cluster, letter.name).login
-    key = Ed25519PrivateKey.from_private_bytes(seed).public_key()
-    return key.public_bytes_raw() == voter.public_key
+    return public_key_of(derive_seeds(letter.code, cluster, letter.name).login) == voter.public_key
+
+
+def public_key_of(seed: bytes) -> bytes:
+    """Return the raw public key of an Ed25519 seed."""
+    return Ed25519PrivateKey.from_private_bytes(seed).public_key().public_bytes_raw()
 
 
 def code_state(voter: Voter | None, letter: Letter | None, cluster: bytes) -> CodeState:

@@ -75,6 +75,9 @@ class FrozenAuditLog:
         return FrozenAuditLog(entries, len(entries))
 
 
+UNSIGNED_DIVISOR = 2  # rule 2
+
+
 class AuditLog:
     """All rows, as canonical JSON. The certificates that they name are in `Signers`."""
 
@@ -96,7 +99,7 @@ class AuditLog:
 
     def has_room(self, *, signed: bool = True) -> bool:
         """Return whether an officer may add a row. Unsigned calls may fill half (rule 2)."""
-        divisor = 1 if signed else 2
+        divisor = 1 if signed else UNSIGNED_DIVISOR
         max_rows = limits.MAX_AUDIT_ROWS // divisor
         max_bytes = limits.MAX_AUDIT_LOG_BYTES // divisor
         return len(self._rows) < max_rows and self._bytes < max_bytes

@@ -2,6 +2,7 @@
 
 from quorate_proto import store_limits
 from quorate_replication.state import limits
+from quorate_replication.state.audit_log import UNSIGNED_DIVISOR
 from quorate_replication.state.store import StateStore
 
 
@@ -13,9 +14,9 @@ def used_percent(state: StateStore) -> dict[str, int]:
     used_and_most = {
         "store": [(state.office.size, store_limits.MAX_STORE_BYTES)],
         "electorates": [(entries, limits.MAX_ENTRIES), (entry_bytes, limits.MAX_ROLL_LOG_BYTES)],
-        "audit_log": [
-            (len(state.audit_log), limits.MAX_AUDIT_ROWS),
-            (state.audit_log.size_bytes, limits.MAX_AUDIT_LOG_BYTES),
+        "audit_log": [  # changes of the member list stop first, when unsigned calls do
+            (len(state.audit_log), limits.MAX_AUDIT_ROWS // UNSIGNED_DIVISOR),
+            (state.audit_log.size_bytes, limits.MAX_AUDIT_LOG_BYTES // UNSIGNED_DIVISOR),
         ],
         "elections": [
             (state.quotas.elections, limits.MAX_ELECTIONS),
@@ -30,6 +31,6 @@ def used_percent(state: StateStore) -> dict[str, int]:
         ],
     }
     return {
-        name: max(100 * used // most for used, most in pairs)
+        name: min(max(100 * used // most for used, most in pairs), 100)
         for name, pairs in used_and_most.items()
     }

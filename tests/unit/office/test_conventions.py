@@ -157,7 +157,7 @@ def test_word_replaces_both_weight_and_shares():
 
 
 def test_every_text_of_members_about_weights_has_a_variant():
-    english_texts = [message.id for message in read_catalogue("fr") if isinstance(message.id, str)]
+    english_texts = [message.id for message in read_catalogue("it") if isinstance(message.id, str)]
     about_weights = {
         text
         for text in english_texts
@@ -166,6 +166,14 @@ def test_every_text_of_members_about_weights_has_a_variant():
         and not any(phrase in text for phrase in OTHER_MEANINGS)
     }
     assert about_weights - VARIANTS.keys() == set(), "add them to i18n/shares_texts.py"
+
+
+def test_own_word_for_shares_does_not_replace_a_percentages_label():
+    catalogue = translations("en", "tantièmes")
+    assert (catalogue.gettext("Share"), catalogue.pgettext("percentage", "Share")) == (
+        "Tantièmes",
+        "Share",
+    )
 
 
 def test_every_variant_replaces_a_text_that_exists():

@@ -22,10 +22,12 @@ RELEASED_RUNS = "mail/running.json"
 DELIVERY_COLUMNS = "voter, name, address, code_hash, token, state, reply, attempts, changed"
 NOTE_RUN = "REPLACE INTO mail_runs (election, kind) VALUES (?, ?)"
 PACK_ENTRY_BYTES = 10
-KEEP_ADDRESSEE = """INSERT OR IGNORE INTO mail_addressees
+PACK_NUMBER_BYTES = 5  # an import gives numbers of twelve digits
+HAS_PACKABLE_NUMBER = f"+number BETWEEN 1 AND {256**PACK_NUMBER_BYTES - 1}"
+KEEP_ADDRESSEE = f"""INSERT OR IGNORE INTO mail_addressees
     SELECT number, email, login, iif(shown_as = '', login, shown_as) FROM codes
     WHERE login = ? AND list = ? AND (number, email) IS NOT (?, ?)
-    AND number NOT IN (SELECT number FROM erased_numbers)"""
+    AND {HAS_PACKABLE_NUMBER} AND number NOT IN (SELECT number FROM erased_numbers)"""  # noqa: S608
 """Keeps a code list's entry for packed mail, before it gets this number and address."""
 _COUNT = """
     INSERT INTO mail_counts VALUES (new.batch, new.state, 1, new.changed)

@@ -9,8 +9,10 @@ import pytest
 
 from quorate_office.erasure.stores import StoredPeople
 from quorate_office.mail import Kind, Search, State, packs
+from quorate_office.mail.packing import pack_election
 from quorate_office.mail.planning import failed_addresses, reconcile
 from quorate_office.mail.queue import DAY_S, MailQueue
+from quorate_office.nomination_records import MAIL_PREFIX
 from quorate_office.roll.credentials import FIRST_NUMBER, CodeList, Letter
 from quorate_office.store import salvage
 
@@ -188,11 +190,36 @@ def test_bounce_after_packing_is_ignored(office):
 def test_later_packed_mail_still_shows_that_an_address_works(office):
     first, _ = office.send(election="first")
     bounce(office, first, "ada")
-    bounce(office, first, "ben", at=NOON + 2 * DAY_S)
-    second, _ = office.send(election="second", at=NOON + DAY_S)
+    bounce(office, first, "ben", at=NOON + 3 * DAY_S)
+    second, _ = office.send(election="second", at=NOON + 2 * DAY_S)
     office.pack(second)
     failures = failed_addresses(office.queue.troubled_deliveries([first, second]))
     assert list(failures) == [("ben", "ben@example.org")]
+
+
+def test_packed_mail_hides_no_failure_of_the_same_day(office):
+    first, _ = office.send(election="first")
+    second, _ = office.send(election="second")
+    bounce(office, second, "ada", at=NOON + HOUR_S)
+    office.send(first, at=NOON + 2 * HOUR_S, repeat=["ben"])
+    office.pack(first)
+    failures = failed_addresses(office.queue.troubled_deliveries([first, second]))
+    assert list(failures) == [("ada", "ada@example.org")]
+
+
+def test_the_command_leaves_a_call_for_nominations_to_the_desk(office):
+    office.send(election=f"{MAIL_PREFIX}1")
+    assert pack_election(office.folder, f"{MAIL_PREFIX}1", UTC) == 0
+    assert office.rows("mail_packs") == []
+
+
+def test_shared_store_packs_no_mail_of_a_list_that_other_desks_lack(office):
+    batch, _ = office.send()
+    office.queue.store.query("UPDATE codes SET list = 'other.csv' WHERE login = 'ada'")
+    assert office.queue.packs.count_packable(batch) == 4
+    office.queue.store.query("INSERT INTO office_head (id, head) VALUES (1, x'')")
+    assert office.pack(batch) == 3
+    assert not office.queue.deliveries(batch, ["ada"])[0].is_packed
 
 
 def test_daily_limit_counts_packed_mail_for_at_most_a_minute_longer(office):

@@ -11,13 +11,14 @@ from support.state.electorate_state import ID, Club
     ("limit", "name", "count"),
     [
         ("MAX_ENTRIES", "electorates", lambda state: len(state.roll_of(ID).roll)),
-        ("MAX_AUDIT_ROWS", "audit_log", lambda state: len(state.audit_log)),
-        ("MAX_AUDIT_LOG_BYTES", "audit_log", lambda state: state.audit_log.size_bytes),
+        ("MAX_AUDIT_ROWS", "audit_log", lambda state: 2 * len(state.audit_log)),
+        ("MAX_AUDIT_LOG_BYTES", "audit_log", lambda state: 2 * state.audit_log.size_bytes),
         ("MAX_ELECTIONS", "elections", lambda state: len(state.elections)),
         ("MAX_TEXT_BYTES", "elections", lambda state: state.quotas.text_bytes),
     ],
 )
 def test_each_limit_counts_under_its_name_alone(limit, name, count, monkeypatch):
+    """The audit log counts double, since unsigned calls may fill only half of it."""
     club = Club()
     club.announce()
     nothing = used_percent(club.state)
