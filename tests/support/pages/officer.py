@@ -166,8 +166,8 @@ def _keeping_the_roll(window: Window, name: str) -> Iterator[str]:
     window.press("#columns button")
     yield "list, with mistakes"
     upload(f"name,group,paid\n{name},staff,yes\nLapsed,staff,no\n")
-    if not page.locator("#filters > .tick [name=keep]").count():  # else an earlier tour has chosen
-        page.uncheck("#filters label:has-text('no') input")
+    window.open("/roll/columns")  # after an earlier tour, the desk would skip this page
+    page.uncheck("#filters label:has-text('no') input")
     yield "list, columns"
     window.press("#columns button")
     yield "list"
