@@ -96,6 +96,8 @@ def _setting_up(window: Window) -> Iterator[str]:
     page = window.page
     window.open("/settings")
     page.fill("#name", "Hill Rowing Club")
+    # Certificates, mails and the projector use it, and an earlier tour may have chosen another.
+    page.select_option("#language", page.get_attribute("html", "lang"))
     page.fill("#site", "ftp://example.org")
     window.press("form[action='/settings'] button")
     yield "settings, wrong"
