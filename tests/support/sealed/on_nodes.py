@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from datetime import timedelta
 from pathlib import Path
 
+import grpc
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from quorate_client import (
@@ -171,11 +172,21 @@ def opened(
 
 
 def fetch(cluster: LocalCluster, held: Announced, node: str) -> bytes:
-    """Return the record as one node has it."""
+    """Return the record as one node has it. Wait if the node is still counting."""
     request = record_pb2.FetchRecordRequest(election=held.definition.e)
-    with cluster.channel(node) as channel:
-        parts = list(record_pb2_grpc.RecordServiceStub(channel).FetchRecord(request, timeout=60))
-    return b"".join(part.data for part in parts)
+
+    def download() -> bytes | None:
+        with cluster.channel(node) as channel:
+            parts = record_pb2_grpc.RecordServiceStub(channel).FetchRecord(request, timeout=60)
+            try:
+                return b"".join(part.data for part in parts)
+            except grpc.RpcError as error:
+                # Two nodes suffice to publish an outcome, so the third may learn of it first.
+                if "does not have the outcome yet" not in error.details():
+                    raise
+                return None
+
+    return eventually(download, f"{node} has the outcome")
 
 
 def same_record(cluster: LocalCluster, held: Announced) -> bytes:
