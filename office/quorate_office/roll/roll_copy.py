@@ -5,8 +5,8 @@ Rule 1. The copy follows the roll's log from the last row that it saw, and reads
 Rule 2. The log lacks some changes: display names, voters outside the signed roll, and a restore.
         So if the nodes' checksum then differs from the copy's, the whole roll is listed.
 Rule 3. It needs no lock. A row that a slower process has put back fails the next comparison.
-Rule 4. Whoever sends the nodes voters' details writes those rows meanwhile, as the nodes will have
-        them. So an import leaves nothing to index. A wrong guess fails the comparison too.
+Rule 4. An import writes the expected rows while it sends the voters' details to the nodes, so it
+        leaves nothing to index. A row that the nodes did not accept fails the comparison too.
 
 The copy is the table `members`, which joins each voter with their entry in the code list. A member
 is *stale* if their row must be written again, such as after a change of that entry.
