@@ -42,7 +42,7 @@ def test_an_address_without_passkeys_is_refused(typed: str, problem: str):
 
 def test_another_port_keeps_the_desk_apart_only_on_localhost():
     check_apart("http://localhost:7850", "http://localhost:7800")
-    for desk, site in [("https://a.org:8443", "https://a.org"), ("http://localhost",) * 2]:
+    for desk, site in [("https://a.example:8443", "https://a.example"), ("http://localhost",) * 2]:
         with pytest.raises(LocalError, match="is the voting site"):
             check_apart(desk, site)
 

@@ -445,8 +445,16 @@ def test_a_restore_never_replaces_a_cluster(volumes: Volumes, tmp_path: Path) ->
     [
         ({"DOMAIN": ""}, "http://127.0.0.1:7801", "http://localhost:7800"),
         ({"W1_PORT": "81", "DESK_PORT": "82"}, "http://127.0.0.1:81", "http://localhost:82"),
-        ({"DOMAIN": "Vote.Club.org."}, "https://vote.club.org", "https://desk.vote.club.org"),
-        ({"DOMAIN": "a.org", "DESK_DOMAIN": "b.org"}, "https://a.org", "https://b.org"),
+        (
+            {"DOMAIN": "Vote.Club.example."},
+            "https://vote.club.example",
+            "https://desk.vote.club.example",
+        ),
+        (
+            {"DOMAIN": "a.example", "DESK_DOMAIN": "b.example"},
+            "https://a.example",
+            "https://b.example",
+        ),
     ],
 )
 def test_the_addresses_follow_from_the_settings(settings, site: str, desk: str) -> None:
@@ -459,10 +467,13 @@ def test_the_portal_has_an_address_only_if_it_is_set() -> None:
         variables = {f"QUORATE_{name}": value for name, value in settings.items()}
         return Addresses.from_environment(variables).as_env_file().decode().split()[2:]
 
-    assert written() == written(DOMAIN="a.org", PORTAL_DOMAIN="", PORTAL_PORT="83") == []
+    assert written() == written(DOMAIN="a.example", PORTAL_DOMAIN="", PORTAL_PORT="83") == []
     assert written(PORTAL_PORT="83") == ["PORTAL_URL=http://127.0.0.1:83", "HAS_PORTAL=yes"]
-    assert written(DOMAIN="a.org", PORTAL_DOMAIN="M.a.org")[0] == "PORTAL_URL=https://m.a.org"
-    assert written(DOMAIN="a.org", PORTAL_DOMAIN="m.a.org", PORTAL="0") == []
+    assert (
+        written(DOMAIN="a.example", PORTAL_DOMAIN="M.a.example")[0]
+        == "PORTAL_URL=https://m.a.example"
+    )
+    assert written(DOMAIN="a.example", PORTAL_DOMAIN="m.a.example", PORTAL="0") == []
 
 
 def test_only_a_new_installation_has_the_portal_by_default(volumes: Volumes, tmp_path) -> None:
@@ -474,14 +485,14 @@ def test_only_a_new_installation_has_the_portal_by_default(volumes: Volumes, tmp
         volumes.fill(PLAN, [], Addresses.from_environment(variables))
         return (volumes.web / "addresses.env").read_text().split()[2:]
 
-    on_the_site = ["PORTAL_URL=https://a.org/portal", "SITE_HAS_PORTAL=yes"]
+    on_the_site = ["PORTAL_URL=https://a.example/portal", "SITE_HAS_PORTAL=yes"]
     assert written()[0] == "PORTAL_URL=http://127.0.0.1:7801/portal"
-    assert written(DOMAIN="a.org") == on_the_site
-    assert written(DOMAIN="a.org", PORTAL="0") == []
+    assert written(DOMAIN="a.example") == on_the_site
+    assert written(DOMAIN="a.example", PORTAL="0") == []
 
     (volumes.web / "portal-by-default").unlink()  # as in the volumes of an earlier release
-    assert written(DOMAIN="a.org") == []
-    assert written(DOMAIN="a.org", PORTAL="1") == on_the_site
+    assert written(DOMAIN="a.example") == []
+    assert written(DOMAIN="a.example", PORTAL="1") == on_the_site
 
 
 @pytest.mark.parametrize(
@@ -490,7 +501,7 @@ def test_only_a_new_installation_has_the_portal_by_default(volumes: Volumes, tmp
         ("DOMAIN", "https://vote.example.org", "write only the name"),
         ("DOMAIN", "vote example.org", "write only the name"),
         ("DOMAIN", "vote.example.org:443", "write only the name"),
-        ("DOMAIN", "a.org\n$(id)", "write only the name"),
+        ("DOMAIN", "a.example\n$(id)", "write only the name"),
         ("DOMAIN", "localhost", "leave it out"),
         ("DOMAIN", "192.0.2.7", "is an IP address"),
         ("DOMAIN", "[2001:db8::1]", "is an IP address"),

@@ -154,7 +154,11 @@ def test_a_name_that_may_be_a_correction_is_confirmed_during_an_election(
 
 
 def test_desk_warns_of_guessed_columns_and_does_not_propose_a_supervisors_address(desk):
-    listed = "Name,Supervisor email,Parts,Username\nLea Larch,b1@x.org,2,ll\nMo Maple,b2@x.org,3,mm"
+    listed = (
+        "Name,Supervisor email,Parts,Username\n"
+        "Lea Larch,b1@example.org,2,ll\n"
+        "Mo Maple,b2@example.org,3,mm"
+    )
     filled = form(desk.post("/roll/upload", files={"file": ("members.csv", listed)}), "/roll/look")
     assert filled["column-email"] == [""]
     plan = text(desk.post("/roll/look", data=filled))
@@ -342,7 +346,8 @@ def test_officer_corrects_what_the_first_line_is(desk, cluster):
 
 
 @pytest.mark.parametrize(
-    "listed", ["Name,Votes\nAl,2", "Name,Username\nAl,al", "Name,Boss mail\nAl,b@x.org", "Who\nAl"]
+    "listed",
+    ["Name,Votes\nAl,2", "Name,Username\nAl,al", "Name,Boss mail\nAl,b@example.org", "Who\nAl"],
 )
 def test_guessed_column_that_affects_votes_needs_confirmation(desk, listed):
     assert "Which column is which?" in upload(desk, listed).text

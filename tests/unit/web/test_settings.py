@@ -29,13 +29,13 @@ GUIDE = Path(__file__).parents[3] / "docs/reference/limits.md"
         ("site_urls = ['vote.example.org']", "site_urls: 'vote.example.org' is not a site"),
         ("entrances = ['vote.example.org']", "entrances: 'vote.example.org' is not a site"),
         (
-            "entrances = ['https://a.org']\nsite_urls = ['https://b.org']",
+            "entrances = ['https://a.example']\nsite_urls = ['https://b.example']",
             "entrances is the earlier",
         ),
         ("cookie_domain = 'Vote!'", "cookie_domain: has characters that are not allowed"),
         (
-            "cookie_domain = 'a.org'\nentrances = ['https://vote.b.org']",
-            "cookie_domain: a site address is not within a.org",
+            "cookie_domain = 'a.example'\nentrances = ['https://vote.b.example']",
+            "cookie_domain: a site address is not within a.example",
         ),
         ("time_zone = 'Berlin'", "time_zone: there is no such time zone"),
         ("colour = '#ffff00'", "colour: is too light for white text"),

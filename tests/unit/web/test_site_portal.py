@@ -162,7 +162,7 @@ async def test_an_earlier_link_follows_the_portal_to_its_own_name():
     ("settings", "problem"),
     [
         ({"portal_upstream": "desk"}, "portal_upstream"),
-        ({"portal_upstream": "desk:7810", "portal_url": "https://a.org"}, "either this or"),
+        ({"portal_upstream": "desk:7810", "portal_url": "https://a.example"}, "either this or"),
     ],
 )
 def test_wrong_settings_for_the_portal_are_refused(settings, problem):

@@ -250,7 +250,7 @@ class RequestContext:
 
     @property
     def _path(self) -> str:
-        """The request's path, with one leading slash: "//x.org/" would lead to another site."""
+        """The request's path, with one leading slash: "//example.org/" would be another site."""
         return quote("/" + self.request.scope["path"].lstrip("/\\"))
 
     def query(self, name: str) -> str:

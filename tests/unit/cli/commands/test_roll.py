@@ -409,10 +409,14 @@ def test_a_script_cannot_import_a_new_surname_during_an_election(terminal, answe
 @pytest.mark.long
 @pytest.mark.parametrize(
     ("detail", "is_removed"),
-    [("--member-number=101", True), ("--email=a@x.org", True), ("--email=a@x.org", False)],
+    [
+        ("--member-number=101", True),
+        ("--email=a@example.org", True),
+        ("--email=a@example.org", False),
+    ],
 )
 def test_a_half_match_that_is_added_by_hand_needs_an_answer_too(terminal, detail, is_removed):
-    put("ID,name,email\n101,Ann Alder,a@x.org\n102,Ben Birch,\n")
+    put("ID,name,email\n101,Ann Alder,a@example.org\n102,Ben Birch,\n")
     imported(terminal)
     lunch = ("lunch", "--group", "members", "--choice", "soup", "--for", "1h")
     terminal.ask("election", "create", *lunch, *AS_ALICE)

@@ -42,7 +42,7 @@ def test_members_are_added_found_and_counted(terminal: Terminal) -> None:
 def test_a_wrong_value_changes_nothing(terminal: Terminal) -> None:
     roll(terminal, "add", "Ann")
     before = FILE.read_bytes()
-    for wrong in (("--email", "a@x.org\nBcc: b"), ("--name", " "), ("--weight", "0")):
+    for wrong in (("--email", "a@example.org\nBcc: b"), ("--name", " "), ("--weight", "0")):
         roll(terminal, "edit", "Ann", "--member-number", "1", *wrong, exit_code=6)
     assert FILE.read_bytes() == before
     assert before.decode("utf-8-sig").splitlines()[0] == ",".join(COLUMNS)

@@ -17,9 +17,11 @@ def read(text, **named):
 
 @pytest.mark.parametrize("heading", ["Account", "User_Name", "GitHub", "Benutzerkennung", "UPN"])
 def test_column_with_a_usual_heading_is_read_as_accounts_and_changes_no_other_field(heading):
-    found = read(f"Name,{heading},Email\nAda Ash,s1234567,a@x.org\nBob Birch,,b@x.org\n")
+    found = read(
+        f"Name,{heading},Email\nAda Ash,s1234567,a@example.org\nBob Birch,,b@example.org\n"
+    )
     assert found.accounts == {2: "s1234567"}
-    plain = read("Name,Email\nAda Ash,a@x.org\nBob Birch,b@x.org\n").entries
+    plain = read("Name,Email\nAda Ash,a@example.org\nBob Birch,b@example.org\n").entries
     assert found.entries.voters == plain.voters
     (warning,) = found.entries.findings
     assert f"--map account={heading}" in warning.text
@@ -32,7 +34,8 @@ def test_column_with_a_usual_heading_is_read_as_accounts_and_changes_no_other_fi
         "Name,Account\nAda Ash,10020030\nBob Birch,10020031\n",
         "Name,Account name\nAda Ash,Ash Timber Ltd\nBob Birch,Birch and Sons\n",
         "Name,Login\nAda Ash,yes\nBob Birch,yes\nCy Cedar,yes\n",
-        "Name,Account\nAda Ash,ada@x.org\nBob Birch,bob@x.org\n",  # they stay the addresses
+        # They stay the addresses.
+        "Name,Account\nAda Ash,ada@example.org\nBob Birch,bob@example.org\n",
     ],
 )
 def test_column_with_an_account_heading_and_other_content_is_not_read_as_accounts(text):
@@ -60,7 +63,7 @@ def test_an_impossible_account_gets_a_note():
     [
         "Name,Account\nAnn Lee,al\nAnn Lee,AL\n",
         "Name,Account\nAnn Lee,al\nAnn Lee,\n",
-        "Name,Account,Email\nAnn Lee,al1,a@x.org\nAnn Lee,al2,a@x.org\n",
+        "Name,Account,Email\nAnn Lee,al1,a@example.org\nAnn Lee,al2,a@example.org\n",
         "Name,Account,Shares\nAnn Lee,al1,3\nAnn Lee,al2,4\n",
     ],
 )

@@ -97,8 +97,8 @@ def test_exported_cells_are_escaped_against_formulas_and_read_back_unchanged(
 
 
 def test_columns_come_in_any_order_under_many_names(file: Path) -> None:
-    text = "Members 2027,,,\nMail,SHARES,Full_Name,Group\na@b.org,3,Ada,staff\n"
-    assert entries(file, text).voters == [Entry(3, "Ada", "staff", 3, email="a@b.org")]
+    text = "Members 2027,,,\nMail,SHARES,Full_Name,Group\na@example.org,3,Ada,staff\n"
+    assert entries(file, text).voters == [Entry(3, "Ada", "staff", 3, email="a@example.org")]
     text = "Last name,First name,group\nLovelace,Ada,staff\n"
     assert entries(file, text).voters == [Entry(2, "Ada Lovelace", "staff")]
     named = {"name": "Vorname+Nachname", "weight": "Stimmen"}

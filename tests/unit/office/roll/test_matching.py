@@ -37,16 +37,20 @@ def renamed(plan: Plan) -> dict[str, str]:
 @pytest.mark.parametrize(
     ("before", "after", "names"),
     [
-        ("007,Ann Lee,a@x.org", "7,Ann Roy,A@X.org", {"Ann Lee": "Ann Roy"}),
-        ("7,Ann Lee,a@x.org", "7,Anne Lee-Roy,new@x.org", {"Ann Lee": "Anne Lee-Roy"}),
+        ("007,Ann Lee,a@example.org", "7,Ann Roy,A@Example.org", {"Ann Lee": "Ann Roy"}),
+        ("7,Ann Lee,a@example.org", "7,Anne Lee-Roy,new@example.org", {"Ann Lee": "Anne Lee-Roy"}),
         ("7,Chris Lee,", "7,Christopher Lee,", {"Chris Lee": "Christopher Lee"}),
-        (",Ann Lee,", "7,Ann Lee,a@x.org", {}),
+        (",Ann Lee,", "7,Ann Lee,a@example.org", {}),
         (",muller jurgen,", ",Jürgen Müller,", {"muller jurgen": "Jürgen Müller"}),
-        ("7,Ann Lee,a@x.org", "8,Ann Lee,a@x.org", {}),
-        ("7,Ann,f@x.org;7,Bob,f@x.org", "7,Rob,f@x.org;7,Ann,f@x.org", {"Bob": "Rob"}),
-        (",Ann,a@x.org;,Bob,b@x.org", ",Ann,b@x.org;,Bob,a@x.org", {}),
+        ("7,Ann Lee,a@example.org", "8,Ann Lee,a@example.org", {}),
+        (
+            "7,Ann,f@example.org;7,Bob,f@example.org",
+            "7,Rob,f@example.org;7,Ann,f@example.org",
+            {"Bob": "Rob"},
+        ),
+        (",Ann,a@example.org;,Bob,b@example.org", ",Ann,b@example.org;,Bob,a@example.org", {}),
         ("1,Ann,;2,Ann,", "2,Ann,;1,Anne,", {"Ann": "Anne"}),
-        (",Ann,a@x.org;,Ann,b@x.org", ",Ann,c@x.org;,Ann,a@x.org", {}),
+        (",Ann,a@example.org;,Ann,b@example.org", ",Ann,c@example.org;,Ann,a@example.org", {}),
     ],
 )
 def test_corrected_line_is_matched_with_its_voter(before, after, names) -> None:
@@ -57,7 +61,7 @@ def test_corrected_line_is_matched_with_its_voter(before, after, names) -> None:
 @pytest.mark.parametrize(
     ("before", "after"),
     [
-        ("1,Ann,a@x.org", "2,Ann,b@x.org"),
+        ("1,Ann,a@example.org", "2,Ann,b@example.org"),
         ("1,Ann,;2,Bob,;3,Cy,", "4,Ann,"),
         (",Ann,", "1,Ann,;2,Ann,"),
         ("1,Ann,;2,Ann,", ",Ann,"),
@@ -79,7 +83,9 @@ def test_namesakes_get_login_ids_of_their_own() -> None:
     assert len(imported(f"1,{'ä' * 128},;2,{'ä' * 128},")[1].name.encode()) <= 256
 
 
-@pytest.mark.parametrize("lines", ["1,Ann,a@x.org;1,Ann,b@x.org", ",Ann,a@x.org;,Ann,"])
+@pytest.mark.parametrize(
+    "lines", ["1,Ann,a@example.org;1,Ann,b@example.org", ",Ann,a@example.org;,Ann,"]
+)
 def test_one_person_on_two_lines_is_an_error(lines) -> None:
     assert [finding.text.code for finding in plan_of(lines).wrong] == ["name-duplicate"]
 
@@ -91,11 +97,11 @@ def test_row_numbers_identify_nobody() -> None:
 
 
 def test_a_removed_voter_returns_under_the_same_login_id_and_a_relative_does_not() -> None:
-    letters = imported("1,Ann Lee,a@x.org")
+    letters = imported("1,Ann Lee,a@example.org")
     for line, login_id in (
-        ("1,Ann Roy,a@x.org", "Ann Lee"),
+        ("1,Ann Roy,a@example.org", "Ann Lee"),
         ("1,Zoe Young,", "Zoe Young"),
-        (",Bob Lee,a@x.org", "Bob Lee"),
+        (",Bob Lee,a@example.org", "Bob Lee"),
         ("2,Ann Lee,", "Ann Lee (2)"),
     ):
         assert [e.name for e in plan_of(line, letters, removed=["Ann Lee"]).new] == [login_id]
@@ -111,18 +117,18 @@ def test_imported_export_keeps_corrected_names_and_can_correct_one() -> None:
 @pytest.mark.parametrize(
     "line",
     [
-        "7,Zoe Young,z@x.org",
+        "7,Zoe Young,z@example.org",
         "7,Tom Featherstone,",
         "7,Tim Featherstone Jr.,",
-        ",Ida Featherstone,f@x.org",
-        ",Timo Featherstone,f@x.org",
+        ",Ida Featherstone,f@example.org",
+        ",Timo Featherstone,f@example.org",
     ],
 )
 def test_line_with_only_a_voters_number_or_address_is_matched_only_on_the_officers_answer(
     line,
 ) -> None:
     former, name = "Tim Featherstone", line.split(",")[1]
-    letters = imported(f"7,{former},f@x.org")
+    letters = imported(f"7,{former},f@example.org")
     plan = plan_of(line, letters)
     assert ([entry.name for entry in plan.new], plan.renamed, plan.wrong) == ([name], [], [])
     assert any(f"'{former}'" in each.text and name in each.text for each in plan.findings)
@@ -143,9 +149,9 @@ def half_matches(before, after, voting=("members",), **options):
     ("before", "after"),
     [
         ("1,Ann Alder,", "1,Ann Zeller,"),
-        ("1,Ann Alder,a@x.org", "1,Zoe Young,z@x.org"),
-        (",Ann Alder,a@x.org", ",Ann Zeller,a@x.org"),
-        ("1,Ann Alder,a@x.org", "2,Ann Zeller,a@x.org"),
+        ("1,Ann Alder,a@example.org", "1,Zoe Young,z@example.org"),
+        (",Ann Alder,a@example.org", ",Ann Zeller,a@example.org"),
+        ("1,Ann Alder,a@example.org", "2,Ann Zeller,a@example.org"),
         ("1,Ann Alder,", "2,Ann Alder,"),
         (",Ann Alder,", ",Ann Adler,"),
     ],
@@ -160,7 +166,7 @@ def test_a_half_match_needs_an_answer_while_somebody_can_vote(before, after, rem
     [
         ("1,Ann Alder,", "1,Ann Alder,;1,Ann Zeller,"),
         ("1,Ann Alder,", "1,Ann Alder,;2,Ann Alder,"),
-        (",Ann Alder,a@x.org", ",Ann Alder,a@x.org;,Ann Zeller,a@x.org"),
+        (",Ann Alder,a@example.org", ",Ann Alder,a@example.org;,Ann Zeller,a@example.org"),
     ],
 )
 def test_second_line_that_resembles_a_listed_voter_needs_an_answer(before, after):
@@ -178,7 +184,12 @@ def test_corrected_spelling_that_is_imported_alone_needs_an_answer(before, after
 
 @pytest.mark.parametrize(
     ("former", "line"),
-    [(",{},", ",{},"), ("1,{},", ",{},"), (",{},", "1,{},"), (",{},a@x.org", ",{},b@x.org")],
+    [
+        (",{},", ",{},"),
+        ("1,{},", ",{},"),
+        (",{},", "1,{},"),
+        (",{},a@example.org", ",{},b@example.org"),
+    ],
 )
 @pytest.mark.parametrize(
     ("before", "after"),
@@ -251,7 +262,7 @@ def test_nickname_of_a_removed_member_needs_an_answer():
         (",Member 12,", ",Member 12,;,Member 13,"),
         (",Paul Meier,", ",Paul Meier,;,Paula Meier,;,Paul Meier Jr,;,Mary P. Meier,"),
         (",Ann B. Alder,", ",Ann B. Alder,;,Ann C. Alder,"),
-        (",Jan Meier,a@x.org", ",Jan Meier,a@x.org;,Jan Meyer,b@x.org"),
+        (",Jan Meier,a@example.org", ",Jan Meier,a@example.org;,Jan Meyer,b@example.org"),
     ],
 )
 def test_other_newcomers_in_a_whole_list_need_no_answer(before, after):
@@ -295,9 +306,9 @@ def test_a_half_match_counts_if_either_of_the_two_can_vote(voting):
 @pytest.mark.parametrize(
     ("before", "after", "answers"),
     [
-        ("1,Ann Alder,a@x.org", "1,Ann Zeller,a@x.org", {}),
+        ("1,Ann Alder,a@example.org", "1,Ann Zeller,a@example.org", {}),
         ("1,Ann Alder,", "2,Ann Zeller,", {}),
-        (",Ann Alder,a@x.org", ",Ann Alder,a@x.org;,Tom Alder,a@x.org", {}),
+        (",Ann Alder,a@example.org", ",Ann Alder,a@example.org;,Tom Alder,a@example.org", {}),
         ("1,Ann Alder,", "1,Ann Zeller,", {2: ""}),
         ("1,Ann Alder,", "1,Ann Zeller,", {2: "Ann Alder"}),
     ],
@@ -307,8 +318,8 @@ def test_clear_and_answered_lines_need_no_answer(before, after, answers):
 
 
 def test_two_lines_cannot_be_answered_with_one_person() -> None:
-    letters = imported(",Ann,f@x.org;,Bob,f@x.org")
-    plan = plan_of(",Anne,f@x.org;,Rob,f@x.org", letters, answers={2: "Ann", 3: "Ann"})
+    letters = imported(",Ann,f@example.org;,Bob,f@example.org")
+    plan = plan_of(",Anne,f@example.org;,Rob,f@example.org", letters, answers={2: "Ann", 3: "Ann"})
     assert (len(plan.doubts), plan.renamed) == (2, [])
 
 
@@ -317,7 +328,7 @@ def test_two_lines_cannot_be_answered_with_one_person() -> None:
     [
         ("1,Ann,", "2,Ann,"),
         ("1,Ann,;2,Bob,", "2,Ann,;1,Bob,"),
-        (",Ann,a@x.org;,Bob,b@x.org", ",Bob,a@x.org"),
+        (",Ann,a@example.org;,Bob,b@example.org", ",Bob,a@example.org"),
     ],
 )
 def test_a_unique_name_outweighs_another_number_or_address_with_a_warning(before, after) -> None:
@@ -332,7 +343,7 @@ def test_a_unique_name_outweighs_another_number_or_address_with_a_warning(before
         ("Member,First name,Last name", "1001,Ann,Lee", "1001"),
         ("Voter,First name,Last name", "alee,Ann,Lee", "alee"),
         ("Member,Display name", "Ann Lee,Annie", "Ann Lee"),
-        ("Name", "Ann <a@x.org>", "Ann <a@x.org>"),
+        ("Name", "Ann <a@example.org>", "Ann <a@example.org>"),
         ("Name,FirstName", "Lee,Ann", "Lee"),
         ("Name", "00042", "42"),
     ],
@@ -349,10 +360,10 @@ def test_leading_zeros_are_gained_and_never_lost() -> None:
 
 
 def test_value_used_for_an_empty_cell_is_reported() -> None:
-    letters = imported(",Ann,a@x.org")
+    letters = imported(",Ann,a@example.org")
     plan = plan_of("Ann,,3,members;Bob,,,", letters, header="Name,Email,Shares,Group", group="new")
     assert [finding.text for finding in plan.findings] == [
-        "'Ann' has nothing under 'Email', so 'a@x.org' applies",
+        "'Ann' has nothing under 'Email', so 'a@example.org' applies",
         "'Bob' has nothing under 'Shares', so '1' applies",
         "'Bob' has nothing under 'Group', so 'new' applies",
     ]

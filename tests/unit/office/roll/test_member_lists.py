@@ -241,11 +241,16 @@ def test_two_memberships_give_no_second_ballot() -> None:
 
 
 @pytest.mark.parametrize(
-    "cell", ["a@x.org; b@x.org", "A <a@x.org>, B <b@x.org>", "a@x.org/b@x.org"]
+    "cell",
+    [
+        "a@example.org; b@example.org",
+        "A <a@example.org>, B <b@example.org>",
+        "a@example.org/b@example.org",
+    ],
 )
 def test_of_two_addresses_the_first_is_kept(cell: str) -> None:
     found = listed(f'Name,Email\nAnn,"{cell}"\n')
-    assert found.voters[0].email == "a@x.org"
+    assert found.voters[0].email == "a@example.org"
     assert "mail goes to the first" in told(found)
 
 
@@ -257,7 +262,7 @@ def test_firms_are_read_beside_their_contact_persons() -> None:
 @pytest.mark.parametrize(
     "text",
     [
-        "Plot no,Member,Email\nPlot 1,Lee,a@x.org\nPlot 2,Roy,b@x.org\n",
+        "Plot no,Member,Email\nPlot 1,Lee,a@example.org\nPlot 2,Roy,b@example.org\n",
         "Club,2030\nNo,Member\n1,Lee\n2,Roy\n",
     ],
 )
@@ -267,19 +272,22 @@ def test_addresses_or_numbers_below_their_heading_confirm_the_header(text: str) 
 
 @pytest.mark.parametrize("other", ["Old email", "E-Mail (alt)", "Previous address", "Mother"])
 def test_a_former_or_a_relatives_address_is_passed_over(other: str) -> None:
-    assert listed(f"Name,{other},Household email\nAnn,b@x.org,a@x.org").voters[0].email == "a@x.org"
+    assert (
+        listed(f"Name,{other},Household email\nAnn,b@example.org,a@example.org").voters[0].email
+        == "a@example.org"
+    )
 
 
 @pytest.mark.parametrize(
     "heading", ["Supervisor email", "Tutor", "E-Mail Betreuer", "Carer's mail"]
 )
 def test_addresses_that_may_be_other_peoples_are_refused_until_the_officer_chooses(heading):
-    text = f"Name,{heading}\nLea Larch,jo.larch@x.org\nMo Maple,boss@x.org\n"
+    text = f"Name,{heading}\nLea Larch,jo.larch@example.org\nMo Maple,boss@example.org\n"
     found = listed(text)
     (error,) = found.findings[:1]
     assert (error.wrong, "--map email= " in error.text) == (True, True)
     assert {voter.email for voter in found.voters} == {""}
-    for title, address in (("", ""), (heading, "jo.larch@x.org")):
+    for title, address in (("", ""), (heading, "jo.larch@example.org")):
         chosen = listed(text, named={"email": title})
         assert (chosen.voters[0].email, any(f.wrong for f in chosen.findings)) == (address, False)
 
@@ -287,15 +295,17 @@ def test_addresses_that_may_be_other_peoples_are_refused_until_the_officer_choos
 @pytest.mark.parametrize(
     ("heading", "cell", "flag"),
     [
-        ("Work email", "l1@x.org", "--map 'email=Work email'"),
-        ("Reach me at", "lea.larch@x.org", "--map 'email=Reach me at'"),
-        ("Courriel", "l1@x.org", "--map email=Courriel"),
+        ("Work email", "l1@example.org", "--map 'email=Work email'"),
+        ("Reach me at", "lea.larch@example.org", "--map 'email=Reach me at'"),
+        ("Courriel", "l1@example.org", "--map email=Courriel"),
         ("Parts", "3", "--map weight=Parts"),
         ("Voting weight", "3", "--map 'weight=Voting weight'"),
     ],
 )
 def test_a_guessed_column_is_read_with_a_warning_that_names_its_map(heading, cell, flag):
-    found = listed(f"Name,Supervisor,{heading}\nLea Larch,{'boss@x.org' * ('@' in cell)},{cell}\n")
+    found = listed(
+        f"Name,Supervisor,{heading}\nLea Larch,{'boss@example.org' * ('@' in cell)},{cell}\n"
+    )
     assert cell in (found.voters[0].email, str(found.voters[0].weight))
     assert flag in told(found)
     assert not any(each.wrong for each in found.findings)
