@@ -62,8 +62,9 @@ class AsyncClient(
     as an outcome. A failure raises a `QuorateError`. Arguments are checked before anything is sent.
     Times are timezone-aware datetimes.
 
-    A `request_id` or `act_id` is an idempotency key, generated if you give none. After `Unknown`,
-    repeat the call with the error's `request_id`: it takes effect at most once.
+    A `request_id` or `action_id` is an idempotency key, generated if you give none. Older methods
+    call the latter `act_id`. After `Unknown`, repeat the call with the error's `request_id`: it
+    takes effect at most once.
 
     A role in parentheses, such as "(registrar)", names the officer whose certificate a method needs
     in the profile. A parameter named `e` is the hash of a sealed election's definition.

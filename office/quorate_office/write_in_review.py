@@ -194,13 +194,13 @@ def preview(client: Client, review: Review, decisions: DecisionsById) -> Preview
 
 
 def sign(
-    client: Client, review: Review, decisions: DecisionsById, *, act_id: bytes | None = None
+    client: Client, review: Review, decisions: DecisionsById, *, action_id: bytes | None = None
 ) -> ActionResult:
-    """Record the review. With the same `act_id` it is safe to repeat. Raises as `preview`."""
+    """Record the review. With the same `action_id` it is safe to repeat. Raises as `preview`."""
     if not review.is_signed:  # otherwise the nodes know whether this is the same action again
         require_open(review)
     accepted = _accepted_in(_check_decisions(review, decisions))
-    result = client.review_write_ins(review.name, accepted, act_id=act_id)
+    result = client.review_write_ins(review.name, accepted, act_id=action_id)
     if review.meeting and result.outcome == ActionOutcome.DONE:
         with suppress(QuorateError):  # the review stands, and a running desk tries this again
             confirm_reviewed(client, client.get_meeting(review.meeting))

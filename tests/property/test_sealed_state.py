@@ -95,13 +95,13 @@ def _roll(life: Life) -> pb.Command:
 def _lost(life: Life) -> pb.Command:
     town, layer, by = life.town, life.random.randint(1, 3), life.random.randint(1, 3)
     step = life.step
-    act_id = life.random.randbytes(16)
-    message = signed_messages.lost(town.definition.e, layer, by, from_base64(step), act_id)
+    action_id = life.random.randbytes(16)
+    message = signed_messages.lost(town.definition.e, layer, by, from_base64(step), action_id)
     signature = to_base64(town.trustees[by - 1].signing.sign(message))
-    life.losses.append((layer, act_id))
+    life.losses.append((layer, action_id))
     election = to_base64(town.definition.e)
     said = {"by": by, "election": election, "layer": layer, "signature": signature, "step": step}
-    return town.act_under(act_id, "lost", said)
+    return town.act_under(action_id, "lost", said)
 
 
 def _here(life: Life) -> pb.Command:

@@ -90,7 +90,7 @@ class SimBoards:
 
         await self._expect_closed(name, expected=terms.close_when_all_voted)
         if not terms.close_when_all_voted:
-            await self._require(act("close", act_id=self._id(), name=name))
+            await self._require(act("close", action_id=self._id(), name=name))
         await self._require(ballots[last_director])  # a repeat gets the first answer
         closed = _Seen(
             is_closed=True,
@@ -126,16 +126,16 @@ class SimBoards:
             registrar.batch(*entries, names=[logins[number] for number in DIRECTORS])
         )
         registrar.taken()
-        await self._require(draft(terms, name, act_id=self._id()))
+        await self._require(draft(terms, name, action_id=self._id()))
         head = await self._see(lambda state: state.roll_of(name.encode()).log.head)
         await self._require(announcing(terms, head, name, name.encode(), self._id()))
 
     async def _erase_and_delete(self, name: str, login: str, closed: _Seen) -> None:
         """Check that an erasure changes nothing of the close, and a deletion only the roll call."""
         await self._expect_all(name, closed)
-        await self._require(erase(login, entry(login, 0).login_key, act_id=erasure_id(login)))
+        await self._require(erase(login, entry(login, 0).login_key, action_id=erasure_id(login)))
         await self._expect_all(name, closed)
-        await self._require(await self._see(partial(delete, name=name, act_id=self._id())))
+        await self._require(await self._see(partial(delete, name=name, action_id=self._id())))
         await self._expect_all(name, closed._replace(choices={}))
 
     def _ballot(self, name: str, login: str, choice: int) -> pb.Command:

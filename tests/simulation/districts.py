@@ -41,7 +41,7 @@ class SimDistricts(SimBoards):
         await self._require(put_set(name, terms, self._id()))
 
         for part in part_names:
-            await self._require(draft(definition, part, act_id=self._id()))
+            await self._require(draft(definition, part, action_id=self._id()))
         first, last = announcements
         await self._require(first)
         outcome, _ = await asyncio.gather(

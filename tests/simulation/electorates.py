@@ -57,7 +57,7 @@ class SimElectorates:
         settings = {"audience": "members", "codes": "election", "close_by_hand": True}
         settings["paper_s"] = MAX_PAPER_S
         terms = Definition(name, QUESTIONS[:1], (commands.GROUP,), ends_us, **settings)
-        await self._act(draft(terms, name, act_id=self._id()))
+        await self._act(draft(terms, name, action_id=self._id()))
         head = await self._see(lambda state: state.roll_of(name.encode()).log.head)
         command = announcing(terms, head, name, name.encode(), self._id())
         await self._done(command, command.act.id, facts.created(name, command.act.id))
@@ -69,9 +69,9 @@ class SimElectorates:
         for number in MARKED:
             await self._add(registrar, number)
             marks += await self._race_mark(name, number)
-        await self._act(act("close", act_id=self._id(), name=name))
+        await self._act(act("close", action_id=self._id(), name=name))
         await self._act(mark(1, name, self._id()))
-        await self._act(stack(Papers(b"[[1]]", marks + 1), name=name, act_id=self._id()))
+        await self._act(stack(Papers(b"[[1]]", marks + 1), name=name, action_id=self._id()))
         await self._act(done(marks + 1, marks + 1, name, self._id()))
         added = len(REKEYED) + len(MARKED)
         found = await self._see(partial(_counts, name=name))

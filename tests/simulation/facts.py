@@ -98,9 +98,9 @@ def moved(member: int, times: int, meeting: str) -> Fact:
     return Fact(ROLL, f"member {member} has moved {times} times at {meeting}")
 
 
-def acted(act_id: bytes) -> Fact:
+def acted(action_id: bytes) -> Fact:
     """Return the fact that an officer's act stands in the log of actions."""
-    return Fact(ACTS, "done", act_id)
+    return Fact(ACTS, "done", action_id)
 
 
 def sealed(election: str) -> Fact:

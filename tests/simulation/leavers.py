@@ -69,7 +69,7 @@ class Leavers:
             expire = pb.Command(expire_election=pb.ExpireElection(name=election))
             await self._ask(expire, election.encode())
         attachment, voter = erasure_of(name)
-        await self._act("erase", attachment, act_id=erasure_id(name), voter=voter)
+        await self._act("erase", attachment, action_id=erasure_id(name), voter=voter)
 
         again = await self._ask(cast, cast.cast_ballot.request_id)
         if again not in (None, Outcome.ELECTION_DELETED):
@@ -80,8 +80,8 @@ class Leavers:
                 self._history.expectations.append(f"{election} has {tally} after its deletion")
 
     async def _act(self, what: str, attachment: bytes = b"", **fields) -> None:
-        act_id = fields.pop("act_id", None) or self._requests.fresh_id().rjust(16)
-        outcome = await self._ask(act(what, attachment, act_id=act_id, **fields), act_id)
+        action_id = fields.pop("action_id", None) or self._requests.fresh_id().rjust(16)
+        outcome = await self._ask(act(what, attachment, action_id=action_id, **fields), action_id)
         if outcome not in (None, Outcome.ACCEPTED):
             self._history.expectations.append(f"{what} was told {outcome.name}: {fields}")
 

@@ -85,7 +85,7 @@ class SimMeeting:
         while not self.enrolled and not self._requests.over:  # noqa: ASYNC110 - virtual time
             await asyncio.sleep(0.2)
         terms = {"name": NAME, "replaces": "", "terms": to_base64(TERMS.digest)}
-        if await self._done(act("meeting", TERMS.written, act_id=self._id(), **terms)):
+        if await self._done(act("meeting", TERMS.written, action_id=self._id(), **terms)):
             await self._done(self._act("meeting-begin"))
             members = map(self._come_and_go, MEMBERS)
             await asyncio.gather(self._chair(), self._door(), self._correct_hands(), *members)
@@ -96,7 +96,7 @@ class SimMeeting:
         put = {"draft": to_base64(DRAFT.digest), "replaces": "", "position": 0}
         terms = {"name": PAST, "replaces": "", "terms": to_base64(PAST_TERMS.digest)}
         for command in (
-            act("meeting", PAST_TERMS.written, act_id=self._id(), **terms),
+            act("meeting", PAST_TERMS.written, action_id=self._id(), **terms),
             act_in("meeting-begin"),
             act_in("meeting-vote", DRAFT.written, vote=first, **put),
         ):
@@ -109,7 +109,7 @@ class SimMeeting:
         await self._requests.insist(pb.Command(check_in=arrival), arrival.request_id, fact, 1000)
         await self._until(partial(self._open, first, DRAFT, PAST))
         await self._done(act_in("meeting-end"))
-        annulment = act("annul", act_id=self._id(), name=first, reason="Mistyped")
+        annulment = act("annul", action_id=self._id(), name=first, reason="Mistyped")
         fact = facts.withdrawn(first, annulment.act.id)
         await self._done(annulment, {Outcome.ANNULLED}, fact)
         await self._until(
@@ -213,7 +213,9 @@ class SimMeeting:
 
         async def close() -> None:
             await asyncio.sleep(self._rng.uniform(1.5, 3))
-            await self._done(act("close", act_id=self._id(), name=name), {Outcome.ELECTION_CLOSED})
+            await self._done(
+                act("close", action_id=self._id(), name=name), {Outcome.ELECTION_CLOSED}
+            )
 
         own = (cast(member, member, 0) for member in MEMBERS)
         await asyncio.gather(close(), *own, *(cast(*proxy) for proxy in self._proxies))
@@ -229,7 +231,7 @@ class SimMeeting:
         self, what: str, attachment: bytes = b"", name: str = NAME, **fields: object
     ) -> pb.Command:
         meeting = to_base64((TERMS if name == NAME else PAST_TERMS).meeting_id)
-        command = act(what, attachment, act_id=self._id(), meeting=meeting, name=name, **fields)
+        command = act(what, attachment, action_id=self._id(), meeting=meeting, name=name, **fields)
         command.act.officer = "Zoë"  # as at a hosted desk
         return command
 
@@ -237,10 +239,10 @@ class SimMeeting:
         self, command: pb.Command, refusals: Collection[Outcome] = (), fact: Fact | None = None
     ) -> bool:
         """Ask until there is an answer. Meetings are malformed until all nodes are updated."""
-        act_id = command.act.id
-        fact = fact or facts.acted(act_id)
+        action_id = command.act.id
+        fact = fact or facts.acted(action_id)
         while True:
-            outcome = await self._requests.insist(command, act_id, fact, tries=1000)
+            outcome = await self._requests.insist(command, action_id, fact, tries=1000)
             if outcome is not Outcome.MALFORMED or command.act.what != "meeting":
                 break
             await asyncio.sleep(0.5)

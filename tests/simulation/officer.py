@@ -88,10 +88,10 @@ class SimOfficer:
             await self._finish(name, end_us, with_remark=with_bylaws)
 
     async def _announce(self, name: str, definition: Definition) -> bool:
-        drafting = draft(definition, name, act_id=self._id())
+        drafting = draft(definition, name, action_id=self._id())
         if await self._done(drafting, facts.acted(drafting.act.id)) is None:
             return False
-        announcing = announce(definition, name, act_id=self._id())
+        announcing = announce(definition, name, action_id=self._id())
         outcome = await self._done(announcing, facts.created(name, announcing.act.id))
         return outcome is not None
 
@@ -101,18 +101,18 @@ class SimOfficer:
         if self._rng.random() < 0.5:
             gone = self._rng.choice(commands.CHOICES)
             leaving = act(
-                "withdraw-candidate", act_id=self._id(), name=name, question="2", withdrawn=gone
+                "withdraw-candidate", action_id=self._id(), name=name, question="2", withdrawn=gone
             )
             await self._ask(leaving, facts.acted(leaving.act.id))
         if how < 0.3:
             end_us += int(self._rng.uniform(1, 4) * 1e6)
-            longer = act("extend", act_id=self._id(), ends=end_us, name=name)
+            longer = act("extend", action_id=self._id(), ends=end_us, name=name)
             await self._ask(longer, facts.extended(name, longer.act.id))
         elif how < 0.5:
-            closing = act("close", act_id=self._id(), name=name)
+            closing = act("close", action_id=self._id(), name=name)
             await self._ask(closing, facts.acted(closing.act.id))
         elif how < 0.7:
-            annulling = act("annul", act_id=self._id(), name=name, reason="a slip")
+            annulling = act("annul", action_id=self._id(), name=name, reason="a slip")
             await self._ask(annulling, facts.withdrawn(name, annulling.act.id))
             return
         await self._count(name)
@@ -126,7 +126,7 @@ class SimOfficer:
 
     async def _remark(self, name: str) -> None:
         """Add a remark to a result that is counted, and so published."""
-        remark = act("remark", act_id=self._id(), name=name, text="A winner has declined.")
+        remark = act("remark", action_id=self._id(), name=name, text="A winner has declined.")
         outcome = await self._ask(remark, facts.acted(remark.act.id))
         # There is no outcome once the run is over, and an older format knows no remarks.
         if outcome not in (None, Outcome.MALFORMED, Outcome.ACCEPTED):
@@ -139,7 +139,7 @@ class SimOfficer:
         recount |= {"void": result["valid"], "write_ins": write_ins}
         questions = [{"accepted": [], "question": result["id"], "result": recount}]
         for due in (Outcome.ACCEPTED, Outcome.WRITE_INS_REVIEWED):
-            review = act("write-ins", act_id=self._id(), name=name, questions=questions)
+            review = act("write-ins", action_id=self._id(), name=name, questions=questions)
             outcome = await self._ask(review, facts.acted(review.act.id))
             if outcome is None:  # the run is over
                 return
@@ -150,7 +150,7 @@ class SimOfficer:
         """Give a casting vote twice. Only the first counts, and only after a tie."""
         expected = (Outcome.ACCEPTED, Outcome.CASTING_VOTE_GIVEN)
         for due in expected if is_tied else (Outcome.NOT_TIED,):
-            casting = act("casting-vote", act_id=self._id(), name=name, question="1", vote="yes")
+            casting = act("casting-vote", action_id=self._id(), name=name, question="1", vote="yes")
             outcome = await self._ask(casting, facts.acted(casting.act.id))
             if outcome in (None, Outcome.MALFORMED):  # the run is over, or the format is older
                 return

@@ -197,19 +197,19 @@ class SealedElections:
         self, name: str, what: str, attachment: bytes = b"", /, **output: object
     ) -> bool:
         """Do what an officer signs."""
-        act_id = b"act-%012d" % self._requests.serial()
-        message = action_message(CLUSTER, act_id, what, to_json(output))
+        action_id = b"act-%012d" % self._requests.serial()
+        message = action_message(CLUSTER, action_id, what, to_json(output))
         signature = officer_key().sign(message, ECDSA(SHA256(), deterministic_signing=True))
         change = pb.Act(
-            id=act_id,
+            id=action_id,
             what=what,
             object=to_json(output),
             attachment=attachment,
             signature=signature,
             by=signer_of(certificate()),
         )
-        fact = facts.created(name, act_id) if what == "announce" else facts.acted(act_id)
-        outcome = await self._requests.insist(pb.Command(act=change), act_id, fact, tries=1000)
+        fact = facts.created(name, action_id) if what == "announce" else facts.acted(action_id)
+        outcome = await self._requests.insist(pb.Command(act=change), action_id, fact, tries=1000)
         too_late = Outcome.END_TIME_PASSED if what == "announce" else Outcome.ELECTION_CLOSED
         if outcome and outcome not in (Outcome.ACCEPTED, too_late):
             reported = f"the act {what} about {name} was told {outcome.name}"

@@ -16,6 +16,6 @@ def test_an_erased_name_is_found_unless_its_entry_is_not_applied_yet():
     platter.put_back({"any": NAME.encode()})
     assert list(remembered(platter, machine.state, [])) == []
     attachment, voter = erasure_of(NAME)
-    machine.given(act("erase", attachment, act_id=erasure_id(NAME), voter=voter))
+    machine.given(act("erase", attachment, action_id=erasure_id(NAME), voter=voter))
     assert len(list(remembered(platter, machine.state, []))) == 1
     assert list(remembered(platter, machine.state, [NAME.encode()])) == []

@@ -91,7 +91,7 @@ class ElectorateApi(RollApi, AdminApi):
         return await self._act_on_election("notice", election, fields, act_id, DataFormat.V6)
 
     async def add_remark(
-        self, election: str, text: str, *, act_id: bytes | None = None
+        self, election: str, text: str, *, action_id: bytes | None = None
     ) -> ActionResult:
         """Add a signed remark to a published result, for good (registrar).
 
@@ -99,7 +99,7 @@ class ElectorateApi(RollApi, AdminApi):
         """
         fields = {"name": election, "text": validation.text(text, "text")}
         await self._check_format(DataFormat.V9)
-        return await self.submit_action("remark", fields, act_id=act_id)
+        return await self.submit_action("remark", fields, act_id=action_id)
 
     async def record_dispute(
         self, election: str, number: int, *, act_id: bytes | None = None

@@ -272,7 +272,7 @@ def record_dispute(client: Client, codes: CodeList, election: str, login: str) -
 
 
 def post_notice(
-    client: Client, election: str, text: str, *, act_id: bytes | None = None
+    client: Client, election: str, text: str, *, action_id: bytes | None = None
 ) -> ActionResult:
     """Put a notice on the ballot for good, unless it is the latest one. Raises UsageError."""
     text = " ".join(text.split())
@@ -283,8 +283,8 @@ def post_notice(
     if election_set := find_whole(client, election):
         return for_each_part(
             election_set.standing or election_set.parts,
-            lambda part, own_id: post_notice(client, part, text, act_id=own_id),
-            act_id,
+            lambda part, own_id: post_notice(client, part, text, action_id=own_id),
+            action_id,
         )
     listed = client.get_election(election)
     if listed.sealed and not listed.electorate:
@@ -296,11 +296,11 @@ def post_notice(
     notices = listed.corrections.notices
     if notices and notices[-1].text == text:
         return _DONE
-    return client.post_notice(election, text, act_id=act_id)
+    return client.post_notice(election, text, act_id=action_id)
 
 
 def add_remark(
-    client: Client, election: str, text: str, *, act_id: bytes | None = None
+    client: Client, election: str, text: str, *, action_id: bytes | None = None
 ) -> ActionResult:
     """Add a remark to a result for good, unless it is the latest one. Raises UsageError."""
     text = " ".join(text.split())
@@ -311,21 +311,21 @@ def add_remark(
     if election_set := find_whole(client, election):
         return for_each_part(
             election_set.standing or election_set.parts,
-            lambda part, own_id: add_remark(client, part, text, act_id=own_id),
-            act_id,
+            lambda part, own_id: add_remark(client, part, text, action_id=own_id),
+            action_id,
         )
     listed = client.get_election(election)
     remarks = listed.corrections.remarks
     if remarks and remarks[-1].text == text and not listed.annulled_because:
         return _DONE
-    return client.add_remark(election, text, act_id=act_id)
+    return client.add_remark(election, text, action_id=action_id)
 
 
-def disclose(client: Client, name: str, *, act_id: bytes | None = None) -> ActionResult:
+def disclose(client: Client, name: str, *, action_id: bytes | None = None) -> ActionResult:
     """Make an election, a set, or a meeting with its votes public for good."""
     if election_set := find_undivided(client, name):
         hidden = [part for part in election_set.parts if part.members_only]
         return for_each_part(
-            hidden, lambda part, own_id: client.disclose(part, act_id=own_id), act_id
+            hidden, lambda part, own_id: client.disclose(part, act_id=own_id), action_id
         )
-    return client.disclose(name, act_id=act_id)
+    return client.disclose(name, act_id=action_id)

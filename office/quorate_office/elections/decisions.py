@@ -59,10 +59,10 @@ def find_candidacies(
 
 
 def withdraw(
-    client: Client, name: str, candidacy: Candidacy, *, act_id: bytes | None = None
+    client: Client, name: str, candidacy: Candidacy, *, action_id: bytes | None = None
 ) -> ActionResult:
     """Record that a candidate has withdrawn. `describe_withdrawal` gives the effects."""
-    return client.withdraw_candidate(name, candidacy.question.id, candidacy.name, act_id=act_id)
+    return client.withdraw_candidate(name, candidacy.question.id, candidacy.name, act_id=action_id)
 
 
 def find_tied_motions(client: Client, name: str, question_id: str | None = None) -> list[str]:
@@ -99,11 +99,11 @@ def _undecided_tie(client: Client, name: str) -> Refused:
 
 
 def give_casting_vote(
-    client: Client, name: str, question_id: str, *, yes: bool, act_id: bytes | None = None
+    client: Client, name: str, question_id: str, *, yes: bool, action_id: bytes | None = None
 ) -> ActionResult:
     """Record the chair's vote on a tied motion. Raises Refused."""
     find_tied_motions(client, name, question_id)  # for its refusals
-    return client.give_casting_vote(name, question_id, yes=yes, act_id=act_id)
+    return client.give_casting_vote(name, question_id, yes=yes, act_id=action_id)
 
 
 def _questions(client: Client, name: str, question_id: str | None) -> Sequence[Question]:

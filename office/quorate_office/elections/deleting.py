@@ -61,7 +61,7 @@ def plan_deletion(client: Client, name: str) -> Deletion:
 
 
 def delete(
-    client: Client, folder: Path, name: str, *, act_id: bytes | None = None
+    client: Client, folder: Path, name: str, *, action_id: bytes | None = None
 ) -> tuple[ActionResult, bool]:
     """Delete a finished election's ballots, and its attachments and codes in `folder`.
 
@@ -69,14 +69,14 @@ def delete(
     """
     election_set = find_undivided(client, name)
     if election_set is None:
-        return _delete(client, folder, name, act_id)
+        return _delete(client, folder, name, action_id)
     require_announced(election_set)
     remaining = [part for part in election_set.parts if not part.HasField("delete_time")]
     if not all(part.HasField("finish_time") for part in remaining):
         plan_deletion(client, name)  # raises with the reason if it is running
         return ActionResult(ActionOutcome.ELECTION_OPEN), False
     result = for_each_part(
-        election_set.parts, lambda part, own_id: _delete(client, folder, part, own_id)[0], act_id
+        election_set.parts, lambda part, own_id: _delete(client, folder, part, own_id)[0], action_id
     )
     return result, not remaining
 

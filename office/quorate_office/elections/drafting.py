@@ -189,7 +189,7 @@ def announce(  # noqa: PLR0913 - a draft, and what its electorate needs
     name: str,
     seen: bytes,
     *,
-    act_id: bytes | None = None,
+    action_id: bytes | None = None,
     codes: CodeList | None = None,
     progress: writing.Progress | None = None,
     seen_voters: Collection[str] | None = None,
@@ -209,14 +209,14 @@ def announce(  # noqa: PLR0913 - a draft, and what its electorate needs
             drop_unannounced(client, codes)
             draft = draft_or_empty(client, name)  # it may have changed while we waited for the lock
             if draft.definition_hash == seen and _has_voters(client, codes, draft, seen_voters):
-                result = _announce_with_electorate(client, codes, draft, act_id, progress)
+                result = _announce_with_electorate(client, codes, draft, action_id, progress)
             elif draft.name:
                 result = ActionResult(ActionOutcome.DRAFT_CHANGED)
             else:
                 result = ActionResult(ActionOutcome.DRAFT_NOT_FOUND)
             named_voters.forget_spent(client, codes)
     else:
-        result = client.announce_election(name, seen, act_id=act_id)
+        result = client.announce_election(name, seen, act_id=action_id)
 
     is_draft_gone = result.outcome in {ActionOutcome.DRAFT_NOT_FOUND, ActionOutcome.NAME_TAKEN}
     if is_draft_gone and election_or_empty(client, name).definition_hash == seen:
@@ -246,7 +246,7 @@ def _announce_with_electorate(
     client: Client,
     codes: CodeList,
     draft: Draft,
-    act_id: bytes | None,
+    action_id: bytes | None,
     progress: writing.Progress | None,
 ) -> ActionResult:
     """Write a new electorate, and announce with it. After a kill, the next attempt drops it."""
@@ -270,7 +270,7 @@ def _announce_with_electorate(
         drop_unannounced(client, codes)
         raise
     result = client.announce_election(
-        draft.name, draft.definition_hash, act_id=act_id, electorate=(electorate_id, head)
+        draft.name, draft.definition_hash, act_id=action_id, electorate=(electorate_id, head)
     )
     if result.outcome == ActionOutcome.DONE:
         note_announced(codes, electorate_id)
@@ -287,10 +287,10 @@ def discard(
     name: str,
     replaces: bytes,
     *,
-    act_id: bytes | None = None,
+    action_id: bytes | None = None,
 ) -> ActionResult:
     """Delete the draft with the hash `replaces`, and what an interrupted announcement has left."""
-    result = client.drop_draft(name, replaces=replaces, act_id=act_id)
+    result = client.drop_draft(name, replaces=replaces, act_id=action_id)
     if codes is not None and name in stored_ids(codes).values():
         with codes.locked():
             drop_unannounced(client, codes)

@@ -1,6 +1,6 @@
 """Extending, closing, publishing, annulling and confirming an election, plain or sealed.
 
-An action on a plain election is safe to repeat under the same `act_id`. One on a sealed election
+An action on a plain election is safe to repeat under the same `action_id`. One on a sealed election
 derives its id from its content, so it is always safe to repeat. Each also takes the name of a set.
 """
 
@@ -64,28 +64,28 @@ class Ended(NamedTuple):
 
 
 def extend(
-    client: Client, name: str, ends: datetime, *, act_id: bytes | None = None
+    client: Client, name: str, ends: datetime, *, action_id: bytes | None = None
 ) -> ActionResult:
     """Postpone the end. Raises NotFound, and Refused for a part of a set."""
     election_set = find_undivided(client, name)
     if election_set is None:
-        return _extend(client, name, ends, act_id)
+        return _extend(client, name, ends, action_id)
     require_announced(election_set)
     running = [part for part in election_set.parts if part.state in _RUNNING]
     earlier = [part for part in running if part.end_time.ToDatetime(UTC) < ends]
     # If no part needs it, the first gives the answer that one election would.
     parts = earlier or (running or election_set.parts)[:1]
-    return for_each_part(parts, lambda part, own_id: _extend(client, part, ends, own_id), act_id)
+    return for_each_part(parts, lambda part, own_id: _extend(client, part, ends, own_id), action_id)
 
 
-def _extend(client: Client, name: str, ends: datetime, act_id: bytes | None) -> ActionResult:
+def _extend(client: Client, name: str, ends: datetime, action_id: bytes | None) -> ActionResult:
     election = client.get_election(name)
     if not election.sealed:
-        return client.extend_as_officer(name, end_time=ends, act_id=act_id)
+        return client.extend_as_officer(name, end_time=ends, act_id=action_id)
     current_end = election.end_time.ToDatetime(UTC)
     if ends > current_end:
         return client.submit_action_once(*actions.extension(election.sealed, ends))
-    if ends == current_end and act_id:  # a repeated request finds its own action done
+    if ends == current_end and action_id:  # a repeated request finds its own action done
         result = client.submit_action_once(*actions.extension(election.sealed, ends))
         if result.outcome == ActionOutcome.DONE:
             return result
@@ -93,7 +93,7 @@ def _extend(client: Client, name: str, ends: datetime, act_id: bytes | None) -> 
 
 
 def close(
-    client: Client, name: str, *, despite_objection: bool = False, act_id: bytes | None = None
+    client: Client, name: str, *, despite_objection: bool = False, action_id: bytes | None = None
 ) -> ActionResult:
     """End voting now. Raises Refused with an objection that `doubt_about_closing` returns."""
     if election_set := find_undivided(client, name):
@@ -101,14 +101,14 @@ def close(
         running = [part for part in election_set.parts if part.state in _RUNNING]
         parts = running or (election_set.standing or election_set.parts)[:1]
         return for_each_part(
-            parts, lambda part, own_id: client.close_election(part, act_id=own_id), act_id
+            parts, lambda part, own_id: client.close_election(part, act_id=own_id), action_id
         )
     if not despite_objection and (objection := objection_to_closing(client, name)):
         raise Refused("ELECTION_OPEN", objection)
-    return client.close_election(name, act_id=act_id)
+    return client.close_election(name, act_id=action_id)
 
 
-def publish(client: Client, name: str, *, act_id: bytes | None = None) -> ActionResult:
+def publish(client: Client, name: str, *, action_id: bytes | None = None) -> ActionResult:
     """Publish a result. Raises LocalError and NotDone.
 
     If officers have opened the ballots, they are counted again here first. Trustees do that
@@ -119,14 +119,14 @@ def publish(client: Client, name: str, *, act_id: bytes | None = None) -> Action
         parts = election_set.standing or election_set.parts
         waiting = [part for part in parts if part.state != ElectionState.PUBLISHED]
         return for_each_part(
-            waiting, lambda part, own_id: publish(client, part, act_id=own_id), act_id
+            waiting, lambda part, own_id: publish(client, part, action_id=own_id), action_id
         )
     election = election_or_empty(client, name)
     if election.paper.awaited:
         raise Refused("AWAITS_PAPER", describe_awaited_paper(election))
     sealed = _find_sealed(client, name)
     if sealed is None:
-        return client.publish_results(name, act_id=act_id)
+        return client.publish_results(name, act_id=action_id)
     _require_counted(sealed)
     if sealed.definition.key_holder or sealed.definition.meeting:
         return check_and_publish(client, sealed)
@@ -151,7 +151,7 @@ def check_reason(reason: str) -> None:
 
 
 def annul(
-    client: Client, folder: Path, name: str, reason: str, *, act_id: bytes | None = None
+    client: Client, folder: Path, name: str, reason: str, *, action_id: bytes | None = None
 ) -> Ended:
     """Annul an election, and delete its key in `folder`. Raises LocalError.
 
@@ -160,12 +160,12 @@ def annul(
     check_reason(reason)
     election_set = find_set(client, name)
     if election_set is None:
-        return _annul(client, folder, name, reason, act_id)
+        return _annul(client, folder, name, reason, action_id)
     if election_set.name == name:
-        result = _annul_parts(client, folder, election_set, reason, act_id)
+        result = _annul_parts(client, folder, election_set, reason, action_id)
     else:
         require_announced(election_set)
-        result = _annul(client, folder, name, reason, act_id).act
+        result = _annul(client, folder, name, reason, action_id).act
     if result.outcome not in {ActionOutcome.DONE, ActionOutcome.ANNULLED}:
         return Ended(result)
 

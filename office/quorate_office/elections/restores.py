@@ -85,9 +85,9 @@ def open_restores(client: Client) -> list[Restore]:
     return client.list_restores()
 
 
-def settle(client: Client, restored_us: int, *, act_id: bytes | None = None) -> ActionResult:
+def settle(client: Client, restored_us: int, *, action_id: bytes | None = None) -> ActionResult:
     """State that the restore with this `restore_time`, and any before it, are dealt with."""
-    return client.submit_action("restore-done", {"restored": restored_us}, act_id=act_id)
+    return client.submit_action("restore-done", {"restored": restored_us}, act_id=action_id)
 
 
 def affected_by(client: Client, restores: Sequence[Restore]) -> list[Election]:

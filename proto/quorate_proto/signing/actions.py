@@ -16,20 +16,20 @@ MAX_OFFICER_BYTES = 256
 
 
 def action_message(
-    cluster: bytes, act_id: bytes, what: str, act_object: bytes, officer: str = ""
+    cluster: bytes, action_id: bytes, what: str, act_object: bytes, officer: str = ""
 ) -> bytes:
     """Return the bytes that an officer signs.
 
     Args:
         cluster: the cluster's id, 16 bytes.
-        act_id: 16 random bytes.
+        action_id: 16 random bytes.
         what: the action's name.
         act_object: canonical JSON.
         officer: the person for whom a shared certificate acts, if any.
     """
     # `act_object` is encoded already, so the canonical JSON is put together by hand.
     action_json = b'{"id":%b,"object":%b,%b"what":%b}' % (
-        to_json(to_base64(act_id)),
+        to_json(to_base64(action_id)),
         act_object,
         _officer_field(officer),
         to_json(what),
@@ -41,7 +41,7 @@ def encode_row(  # noqa: PLR0913 - a row has that many fields
     *,
     at_us: int,
     by: bytes,
-    act_id: bytes,
+    action_id: bytes,
     act_object: bytes,
     signature: bytes,
     what: str,
@@ -55,7 +55,7 @@ def encode_row(  # noqa: PLR0913 - a row has that many fields
     return b'{"at":%d,"by":%b,"id":%b,"object":%b,%b"signature":%b,"what":%b}' % (
         at_us,
         to_json(to_base64(by)),
-        to_json(to_base64(act_id)),
+        to_json(to_base64(action_id)),
         act_object,
         _officer_field(officer),
         to_json(to_base64(signature)),

@@ -88,7 +88,7 @@ class Board:
         answers = {entries.numbers[director]: [[choice]] for director, choice in choices.items()}
         self._expect(name, await insist(read_roll_call), answers)
 
-        await insist(partial(client.add_remark, name, REMARK, act_id=secrets.token_bytes(16)))
+        await insist(partial(client.add_remark, name, REMARK, action_id=secrets.token_bytes(16)))
         corrections = (await insist(partial(client.get_election, name))).corrections
         self._expect(name, [remark.text for remark in corrections.remarks], [REMARK])
         self._expect(name, corrections.closed_early, due=False)

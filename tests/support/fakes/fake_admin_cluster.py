@@ -100,12 +100,12 @@ class OfficeStandIn:
         )
 
     def _act(
-        self, act_id: bytes, what: str, subject: object, do: Callable[[], object]
+        self, action_id: bytes, what: str, subject: object, do: Callable[[], object]
     ) -> ActionResult:
         """Apply and record an action, unless its id is already recorded."""
-        if self.outcome == ActionOutcome.DONE and act_id not in self.acts:
+        if self.outcome == ActionOutcome.DONE and action_id not in self.acts:
             do()
-            self.acts[act_id] = what, subject
+            self.acts[action_id] = what, subject
         if self.error is not None:
             error = self.error
             self.error = None
@@ -121,11 +121,11 @@ class OfficeStandIn:
     async def cluster_clock(self) -> datetime:
         return datetime(2030, 1, 1, 12, tzinfo=UTC)
 
-    def _is_there(self, name: str, definition: bytes, act_id: bytes) -> bool:
+    def _is_there(self, name: str, definition: bytes, action_id: bytes) -> bool:
         """Return whether the named draft has this hash, or the action is a retry."""
         draft = self.drafts.get(name)
         draft_hash = digest(to_json(draft.as_json())) if draft else b""
-        return act_id in self.acts or draft_hash == definition
+        return action_id in self.acts or draft_hash == definition
 
     async def put_draft(
         self, name: str, definition: Definition, *, replaces: bytes, act_id: bytes | None = None

@@ -103,7 +103,7 @@ def row_for(action: pb.Act, at_us: int = OPENS) -> bytes:
     return actions.encode_row(
         at_us=at_us,
         by=action.by,
-        act_id=action.id,
+        action_id=action.id,
         act_object=action.object,
         signature=action.signature,
         what=action.what,
@@ -121,5 +121,5 @@ def own(election: SealedElection, what: str, at_us: int = OPENS, **fields: objec
     fields["election"] = to_base64(election.definition.e)
     written = to_json(fields)
     return actions.encode_row(
-        at_us=at_us, by=b"", act_id=b"", act_object=written, signature=b"", what=what
+        at_us=at_us, by=b"", action_id=b"", act_object=written, signature=b"", what=what
     )

@@ -72,7 +72,7 @@ class Mutator:
         rows = files.get(archive.ACTIONS, b"").splitlines()
         fields = to_json({"election": to_base64(self._e), "node": self._rng.randrange(1, 4)})
         row = encode_row(
-            at_us=2**50, by=b"", act_id=b"", act_object=fields, signature=b"", what=what
+            at_us=2**50, by=b"", action_id=b"", act_object=fields, signature=b"", what=what
         )
         place = self._rng.randrange(len(rows) + 1)
         files[archive.ACTIONS] = _lines([*rows[:place], row, *rows[place:]])

@@ -99,7 +99,7 @@ class Town(Machine):
         return self.act_under(seed("act", self._acts)[:16], what, fields, attachment)
 
     def act_under(
-        self, act_id: bytes, what: str, said: Mapping[str, object], attachment: bytes = b""
+        self, action_id: bytes, what: str, said: Mapping[str, object], attachment: bytes = b""
     ) -> pb.Command:
         """Return a signed action with a given id. `said` has the fields of its object."""
         key, certificate = officer()
@@ -107,10 +107,10 @@ class Town(Machine):
         officer_name = (
             "Zoë" if what in ("announce", "lost", "outcome") else ""
         )  # as at a hosted desk
-        message = action_message(CLUSTER, act_id, what, written, officer_name)
+        message = action_message(CLUSTER, action_id, what, written, officer_name)
         signature = key.sign(message, ECDSA(SHA256(), deterministic_signing=True))
         action = pb.Act(
-            id=act_id,
+            id=action_id,
             what=what,
             object=written,
             signature=signature,

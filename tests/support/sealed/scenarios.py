@@ -106,8 +106,10 @@ def lost(election: SealedElection, layer: int, by: int) -> pb.Command:
     """Return the action that declares a layer's key lost. Trustee `by` opens it instead."""
     e = election.definition.e
     step = election.held.step_hashes()[-1]
-    act_id = seed("lost")[:16]
-    offer = election.trustees[by - 1].signing.sign(signed_messages.lost(e, layer, by, step, act_id))
+    action_id = seed("lost")[:16]
+    offer = election.trustees[by - 1].signing.sign(
+        signed_messages.lost(e, layer, by, step, action_id)
+    )
     fields = {
         "by": by,
         "election": to_base64(e),
@@ -115,7 +117,7 @@ def lost(election: SealedElection, layer: int, by: int) -> pb.Command:
         "signature": to_base64(offer),
         "step": to_base64(step),
     }
-    return election.act_under(act_id, "lost", fields)
+    return election.act_under(action_id, "lost", fields)
 
 
 def _see(election: SealedElection) -> None:
@@ -135,5 +137,5 @@ def _miss_a_key(election: SealedElection) -> None:
     election.give(declared)
     message = signed_messages.here(election.definition.e, 2, declared.act.id)
     signature = to_base64(election.trustees[1].signing.sign(message))
-    act_id = to_base64(declared.act.id)
-    election.give(note(election, "here", layer=2, lost=act_id, signature=signature))
+    action_id = to_base64(declared.act.id)
+    election.give(note(election, "here", layer=2, lost=action_id, signature=signature))

@@ -43,11 +43,11 @@ def hash_of(definition: Definition | None) -> str:
 
 
 def act(
-    what: str, attachment: bytes = b"", *, act_id: bytes | None = None, **members: object
+    what: str, attachment: bytes = b"", *, action_id: bytes | None = None, **members: object
 ) -> pb.Command:
     """Return the action `what`. The keyword arguments are the fields of its JSON object."""
     action = pb.Act(
-        id=act_id or next(_serial).to_bytes(16),
+        id=action_id or next(_serial).to_bytes(16),
         what=what,
         object=to_json(members),
         signature=SIGNATURE,
@@ -62,12 +62,12 @@ def draft(
     name: str = "board",
     *,
     replaces: Definition | None = None,
-    act_id: bytes | None = None,
+    action_id: bytes | None = None,
 ) -> pb.Command:
     return act(
         "draft",
         written(definition),
-        act_id=act_id,
+        action_id=action_id,
         definition=hash_of(definition),
         name=name,
         replaces=hash_of(replaces),
@@ -75,15 +75,17 @@ def draft(
 
 
 def announce(
-    definition: Definition, name: str = "board", *, act_id: bytes | None = None
+    definition: Definition, name: str = "board", *, action_id: bytes | None = None
 ) -> pb.Command:
-    return act("announce", act_id=act_id, definition=hash_of(definition), name=name)
+    return act("announce", action_id=action_id, definition=hash_of(definition), name=name)
 
 
-def erase(voter: str, key: bytes = KEY, *, act_id: bytes | None = None) -> pb.Command:
+def erase(voter: str, key: bytes = KEY, *, action_id: bytes | None = None) -> pb.Command:
     """Return the action that erases the voter who has this login key."""
     attachment = bytes(SALT_BYTES) + key
-    return act("erase", attachment, act_id=act_id, voter=to_base64(hash_voter(voter, attachment)))
+    return act(
+        "erase", attachment, action_id=action_id, voter=to_base64(hash_voter(voter, attachment))
+    )
 
 
 def vote(
@@ -111,9 +113,9 @@ def record_result(state: Elections, name: str = "board") -> pb.Command:
     return pb.Command(record_result=pb.RecordResult(name=name, digest=digest))
 
 
-def delete(state: Elections, name: str = "board", *, act_id: bytes | None = None) -> pb.Command:
+def delete(state: Elections, name: str = "board", *, action_id: bytes | None = None) -> pb.Command:
     """Return the action that deletes an election's ballots, with the result that a node adds."""
-    command = act("delete", act_id=act_id, name=name)
+    command = act("delete", action_id=action_id, name=name)
     command.act.kept.result = zlib.compress(result_in(state, name))
     return command
 

@@ -47,7 +47,7 @@ def with_login(command: pb.Command, electorate: bytes = ID) -> pb.Command:
     return command
 
 
-def announcing(definition, head, name="board", electorate=ID, act_id=None) -> pb.Command:
+def announcing(definition, head, name="board", electorate=ID, action_id=None) -> pb.Command:
     """Return the action that announces an election for the electorate with this log head."""
     electorate_field = head_json(head) | {"id": to_base64(electorate)}
     fields = {
@@ -55,7 +55,7 @@ def announcing(definition, head, name="board", electorate=ID, act_id=None) -> pb
         "electorate": electorate_field,
         "name": name,
     }
-    command = actions.act("announce", act_id=act_id, **fields)
+    command = actions.act("announce", action_id=action_id, **fields)
     command.act.read_token = READ_TOKEN
     return command
 

@@ -11,21 +11,21 @@ from support.state.meeting_state import TERMS, Hall
 WAIT_S = 600
 
 
-def mark(number: int, name: str = "board", act_id: bytes | None = None) -> pb.Command:
+def mark(number: int, name: str = "board", action_id: bytes | None = None) -> pb.Command:
     """Return the action that marks a voter as having voted on paper."""
-    return actions.act("paper", act_id=act_id, name=name, number=number)
+    return actions.act("paper", action_id=action_id, name=name, number=number)
 
 
-def stack(*papers: Papers, before=0, name="board", act_id=None) -> pb.Command:
+def stack(*papers: Papers, before=0, name="board", action_id=None) -> pb.Command:
     """Return the action that enters a stack of paper ballots."""
     paper_stack = PaperStack(papers, bytes(16))
     fields = {"before": before, "name": name, "stack": to_base64(paper_stack.digest)}
-    return actions.act("paper-ballots", paper_stack.written, act_id=act_id, **fields)
+    return actions.act("paper-ballots", paper_stack.written, action_id=action_id, **fields)
 
 
-def done(marks: int, papers: int, name: str = "board", act_id=None) -> pb.Command:
+def done(marks: int, papers: int, name: str = "board", action_id=None) -> pb.Command:
     """Return the action that finishes paper entry, with the totals of marks and papers."""
-    return actions.act("paper-done", act_id=act_id, marks=marks, name=name, papers=papers)
+    return actions.act("paper-done", action_id=action_id, marks=marks, name=name, papers=papers)
 
 
 class PaperHall(Hall):

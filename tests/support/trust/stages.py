@@ -60,17 +60,17 @@ def with_act(
     what: str,
     said: Mapping[str, object],
     *,
-    act_id: bytes = b"",
+    action_id: bytes = b"",
     at_us: int = AFTER_US,
 ) -> dict[str, bytes]:
     """Return the record with one more act of the officer."""
-    act_id = act_id or next(_serial).to_bytes(16)
-    message = action_message(DEFINITION_READ.cluster, act_id, what, to_json(said))
+    action_id = action_id or next(_serial).to_bytes(16)
+    message = action_message(DEFINITION_READ.cluster, action_id, what, to_json(said))
     signature = _KEY.sign(message, ECDSA(SHA256()))
     row = encode_row(
         at_us=at_us,
         by=from_base64(_officer["certificate"]),
-        act_id=act_id,
+        action_id=action_id,
         act_object=to_json(said),
         signature=signature,
         what=what,
@@ -83,7 +83,7 @@ def with_note(
 ) -> dict[str, bytes]:
     """Return the record with one more row of the cluster's own."""
     row = encode_row(
-        at_us=AFTER_US, by=b"", act_id=b"", act_object=to_json(said), signature=b"", what=what
+        at_us=AFTER_US, by=b"", action_id=b"", act_object=to_json(said), signature=b"", what=what
     )
     return whole({**files, archive.ACTIONS: files[archive.ACTIONS] + row + b"\n"})
 

@@ -230,7 +230,7 @@ def notice(
     with settings.client() as client:
         confirm(f"Put this notice on the ballot of {election}? It cannot be removed.", yes=yes)
         with interrupt_hint(settings.election_command("show", election)):
-            result = corrections.post_notice(client, election, text, act_id=repeated_id)
+            result = corrections.post_notice(client, election, text, action_id=repeated_id)
     if result.outcome == ActionOutcome.ELECTION_CLOSED and not result.refused_because:
         raise rejected("ELECTION_CLOSED", "to add to its result, see `quorate election remark`")
     outcome = require_done(result)
@@ -261,7 +261,7 @@ def remark(
         confirm(f"Add this remark to the result of {election}? It cannot be removed.", yes=yes)
         with interrupt_hint(settings.election_command("show", election)):
             outcome = require_done(
-                corrections.add_remark(client, election, text, act_id=repeated_id)
+                corrections.add_remark(client, election, text, action_id=repeated_id)
             )
     mail_arguments = with_names(settings.flags(), listed.meeting or listed.part_of or election)
     mail_command = command_line("quorate", "mail", "results", *mail_arguments)

@@ -90,7 +90,7 @@ def withdraw_candidate(  # noqa: PLR0913 - an action's usual options
         console.print_note(" ".join(describe_withdrawal(candidacy.question)))
         confirm(f"Withdraw {subject}? This cannot be undone.", yes=yes or repeated_id is not None)
         with interrupt_hint(settings.election_command("show", name)):
-            result = decisions.withdraw(client, name, candidacy, act_id=repeated_id)
+            result = decisions.withdraw(client, name, candidacy, action_id=repeated_id)
     document = {
         "election": name,
         "outcome": require_done(result),
@@ -137,7 +137,7 @@ def casting_vote(  # noqa: PLR0913 - an action's usual options
         )
         with interrupt_hint(settings.election_command("result", name)):
             result = decisions.give_casting_vote(
-                client, name, motion, yes=is_for, act_id=repeated_id
+                client, name, motion, yes=is_for, action_id=repeated_id
             )
     document = {
         "election": name,

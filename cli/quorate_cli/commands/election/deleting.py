@@ -45,7 +45,7 @@ def delete(
             console.print_note(*_warnings(settings, plan))
             confirm(f"Delete the ballots of {name}? This cannot be undone.", yes=False)
         with interrupt_hint(settings.election_command("show", name)):
-            result, was_deleted = deleting.delete(client, Path(), name, act_id=repeated_id)
+            result, was_deleted = deleting.delete(client, Path(), name, action_id=repeated_id)
         if result.outcome == ActionOutcome.ELECTION_OPEN:
             raise Rejected("ELECTION_OPEN", "it is not counted yet; try again in a moment")
         require_done(result)

@@ -282,7 +282,7 @@ def announce(  # noqa: PLR0913 - one argument per option
                     client,
                     name,
                     seen,
-                    act_id=repeated_id,
+                    action_id=repeated_id,
                     codes=code_list,
                     progress=report,
                     seen_voters=[member.login_id for member in voters],

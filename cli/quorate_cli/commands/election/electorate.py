@@ -225,6 +225,6 @@ def disclose(
     with settings.client() as client:
         confirm(f"Let anybody read {election}? This cannot be undone.", yes=yes)
         with interrupt_hint(["log", *settings.flags()]):
-            outcome = require_done(corrections.disclose(client, election, act_id=repeated_id))
+            outcome = require_done(corrections.disclose(client, election, action_id=repeated_id))
     document = {"election": election, "outcome": outcome}
     console.print_result(document, f"public: {election}", as_json=settings.json)

@@ -78,7 +78,7 @@ def extend(  # noqa: PLR0913 - two ways to say when
         old_end = election.end_time.ToDatetime(UTC)
         if voter_key is None and election.sealed:
             with interrupt_hint(settings.election_command("status", name)):
-                outcome = _extended(manage.extend(client, name, ends, act_id=repeated_id))
+                outcome = _extended(manage.extend(client, name, ends, action_id=repeated_id))
         elif voter_key is None:
             outcome = _extend_as_officer(client, settings, name, ends, action_id(request_id_hex))
         else:
@@ -113,7 +113,7 @@ def _extend_as_officer(
     with retry_hint(
         settings, settings.election_command("show", name), "election", "extend", *again
     ):
-        return _extended(manage.extend(client, name, ends, act_id=attempt_id))
+        return _extended(manage.extend(client, name, ends, action_id=attempt_id))
 
 
 def _extended(result: ActionResult) -> str:
@@ -145,7 +145,7 @@ def close(
             _note_paper_deadline(client, name)
     confirm(f"End {name} now? Nobody can vote afterwards.", yes=yes or repeated_id is not None)
     with settings.client() as client, interrupt_hint(settings.election_command("show", name)):
-        result = manage.close(client, name, despite_objection=True, act_id=repeated_id)
+        result = manage.close(client, name, despite_objection=True, action_id=repeated_id)
         document: dict[str, object] = {"election": name, "outcome": require_done(result)}
         lines = [f"closed: {name}"]
         with suppress(QuorateError):  # it is closed all the same
@@ -183,7 +183,7 @@ def publish(settings: Settings, name: NameArgument, request_id_hex: RequestIdOpt
         if election_or_empty(client, standing_names(client, name)[0]).sealed:
             confirm_command = command_line("quorate", *settings.election_command("confirm", name))
             lines.append(f"It is provisional until you confirm it: {confirm_command}")
-        outcome = require_done(manage.publish(client, name, act_id=repeated_id))
+        outcome = require_done(manage.publish(client, name, action_id=repeated_id))
     console.print_result({"election": name, "outcome": outcome}, *lines, as_json=settings.json)
 
 
@@ -224,7 +224,7 @@ def annul(
     repeated_id = action_id(request_id_hex)
     confirm(f"Annul {name}? Its ballots will be discarded.", yes=yes or repeated_id is not None)
     with settings.client() as client, interrupt_hint(settings.election_command("show", name)):
-        ended = manage.annul(client, Path(), name, reason, act_id=repeated_id)
+        ended = manage.annul(client, Path(), name, reason, action_id=repeated_id)
         from quorate_cli.options import untold  # noqa: PLC0415 - it loads all of the mail
 
         untold.warn_of_untold_annulment(client, name)

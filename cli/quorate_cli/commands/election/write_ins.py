@@ -87,7 +87,7 @@ def write_ins(  # noqa: PLR0913 - one argument per option
             _show_preview(settings, client, review, decisions)
             prompts.confirm(f"Sign this review of {name}? This cannot be undone.", yes=yes)
         with interrupt_hint(settings.election_command("result", name)):
-            result = write_in_review.sign(client, review, decisions, act_id=repeated_id)
+            result = write_in_review.sign(client, review, decisions, action_id=repeated_id)
         document = {"election": name, "outcome": require_done(result)}
         with suppress(NotDone):  # the review stands, whether or not a node answers this
             if until := manage.open_to_complaints_until(client, name):

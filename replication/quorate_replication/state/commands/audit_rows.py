@@ -49,7 +49,7 @@ def action_row(state: StateStore, act: pb.Act, reading_us: int) -> bytes:
     return encode_row(
         at_us=min(at_us, MAX_JSON_INT),
         by=act.by,
-        act_id=act.id,
+        action_id=act.id,
         act_object=act.object,
         signature=act.signature,
         what=act.what,

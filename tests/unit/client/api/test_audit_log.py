@@ -47,7 +47,7 @@ def read(  # noqa: PLR0913 - what may differ
     row = encode_row(
         at_us=60_000_000,
         by=signer_of(der),
-        act_id=b"i" * 16,
+        action_id=b"i" * 16,
         act_object=to_json(told),
         signature=key.sign(message, ECDSA(SHA256())),
         what="close",
@@ -107,7 +107,12 @@ def test_certificate_with_another_kind_of_key_proves_nothing(authority):
     ca_key = load_pem_private_key(authority.identity.key, None)
     der = builder.sign(ca_key, SHA256()).public_bytes(Encoding.DER)
     row = encode_row(
-        at_us=1, by=signer_of(der), act_id=b"i" * 16, act_object=b"{}", signature=b"s", what="close"
+        at_us=1,
+        by=signer_of(der),
+        action_id=b"i" * 16,
+        act_object=b"{}",
+        signature=b"s",
+        what="close",
     )
     reader = AuditLogReader(authority.identity.certificate, (CLUSTER,))
     reader.add_certificates([der])

@@ -62,7 +62,7 @@ def log_with_bad_signature(authority):
     row = encode_row(
         at_us=1,
         by=signer_of(certificate),
-        act_id=bytes(16),
+        action_id=bytes(16),
         act_object=b"{}",
         signature=b"not a signature",
         what="close",

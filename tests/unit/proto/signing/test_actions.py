@@ -27,8 +27,8 @@ def test_messages_rows_and_signatures_are_those_of_the_record() -> None:
     assert len(SIGNED) == len(TRUST["acts"])
     for row, made in zip(SIGNED, TRUST["acts"], strict=True):
         reported = json.loads(row)
-        cluster, act_id = bytes.fromhex(TRUST["cluster"]), from_base64(reported["id"])
-        message = action_message(cluster, act_id, reported["what"], to_json(reported["object"]))
+        cluster, action_id = bytes.fromhex(TRUST["cluster"]), from_base64(reported["id"])
+        message = action_message(cluster, action_id, reported["what"], to_json(reported["object"]))
         assert message.hex() == made["message"]
         key.verify(from_base64(reported["signature"]), message, ECDSA(SHA256()))
         assert row_signer(row) == signer_of(der)
@@ -40,7 +40,7 @@ def test_a_row_is_written_as_the_record_has_it(row: bytes) -> None:
     assert row == encode_row(
         at_us=reported["at"],
         by=from_base64(reported["by"]),
-        act_id=from_base64(reported["id"]),
+        action_id=from_base64(reported["id"]),
         act_object=to_json(reported["object"]),
         signature=from_base64(reported["signature"]),
         what=reported["what"],

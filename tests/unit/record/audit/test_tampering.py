@@ -240,7 +240,7 @@ def test_rows_after_the_final_action_are_found() -> None:
     row = encode_row(
         at_us=1,
         by=b"",
-        act_id=b"",
+        action_id=b"",
         act_object=to_json({"election": to_base64(E), "node": 1}),
         signature=b"",
         what="restored",

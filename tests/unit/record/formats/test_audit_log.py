@@ -12,7 +12,7 @@ def row(by: bytes, action_id: bytes, signature=b"", what="annul", officer="") ->
     return encode_row(
         at_us=1,
         by=by,
-        act_id=action_id,
+        action_id=action_id,
         act_object=b"{}",
         signature=signature,
         what=what,

@@ -65,7 +65,7 @@ def waited(desk: TrusteeSession, files: Mapping[str, bytes]) -> DecryptionContex
 def declared_by(trustee: int, layer: int, files: Mapping[str, bytes]) -> dict[str, bytes]:
     """Return the record after an officer declared a key lost; that trustee shall open."""
     takes = offer_takeover(desk_of(trustee), case(files), layer)
-    return with_act(files, "lost", takes.payload, act_id=takes.action_id)
+    return with_act(files, "lost", takes.payload, action_id=takes.action_id)
 
 
 def refuted(files: Mapping[str, bytes], trustee: int) -> dict[str, bytes]:
@@ -159,7 +159,7 @@ def test_a_takeover_offer_is_idempotent_until_the_loss_is_refuted() -> None:
     desk, before = desk_of(TINA), stage(1)
     assert offer_takeover(desk, case(before), TOM) == offer_takeover(desk, case(before), TOM)
     first = offer_takeover(desk, case(before), TOM)
-    declared = with_act(before, "lost", first.payload, act_id=first.action_id)
+    declared = with_act(before, "lost", first.payload, action_id=first.action_id)
     with pytest.raises(RefusedError, match="declared already"):
         offer_takeover(desk, case(declared), TOM)
     assert offer_takeover(desk, case(refuted(declared, TOM)), TOM).action_id != first.action_id

@@ -295,7 +295,7 @@ async def notice(ctx: DeskContext) -> Response:
     text = ctx.form.value("notice")
     try:
         result = await ctx.desk.run(
-            lambda client: corrections.post_notice(client, name, text, act_id=ctx.action_id)
+            lambda client: corrections.post_notice(client, name, text, action_id=ctx.action_id)
         )
     except LocalError as error:
         return await show_error(ctx, FieldError("notice", describe_error(error)))
@@ -309,7 +309,7 @@ async def remark(ctx: DeskContext) -> Response:
     text = ctx.form.value("remark")
     try:
         result = await ctx.desk.run(
-            lambda client: corrections.add_remark(client, name, text, act_id=ctx.action_id)
+            lambda client: corrections.add_remark(client, name, text, action_id=ctx.action_id)
         )
     except LocalError as error:
         return await show_error(ctx, FieldError("remark", describe_error(error)))
@@ -321,4 +321,4 @@ async def disclose(ctx: DeskContext) -> Response:
     """Make the election public."""
     if not confirmed(ctx):
         return await ask_to_confirm(ctx)
-    return await submit(ctx, partial(corrections.disclose, act_id=ctx.action_id))
+    return await submit(ctx, partial(corrections.disclose, action_id=ctx.action_id))

@@ -36,7 +36,7 @@ async def withdraw(ctx: DeskContext) -> Response:
         return await show_error(ctx, lazy("Choose the candidate who has withdrawn."))
     if not confirmed(ctx):
         return await ask_to_confirm(ctx)
-    return await submit(ctx, partial(decisions.withdraw, candidacy=chosen, act_id=ctx.action_id))
+    return await submit(ctx, partial(decisions.withdraw, candidacy=chosen, action_id=ctx.action_id))
 
 
 @desk_page
@@ -51,7 +51,7 @@ async def casting_vote(ctx: DeskContext) -> Response:
 
     def give_vote(client: Client, name: str) -> ActionResult:
         return decisions.give_casting_vote(
-            client, name, question_id, yes=vote == "yes", act_id=ctx.action_id
+            client, name, question_id, yes=vote == "yes", action_id=ctx.action_id
         )
 
     return await submit(ctx, give_vote)

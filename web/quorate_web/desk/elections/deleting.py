@@ -62,7 +62,7 @@ async def delete(ctx: DeskContext) -> Response:
         return await ask_to_confirm(ctx)
 
     def delete_ballots(client: Client, name: str) -> ActionResult:
-        result, _ = deleting.delete(client, ctx.desk.folder, name, act_id=ctx.action_id)
+        result, _ = deleting.delete(client, ctx.desk.folder, name, action_id=ctx.action_id)
         return result
 
     return await submit(ctx, delete_ballots)

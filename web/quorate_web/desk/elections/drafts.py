@@ -95,7 +95,7 @@ async def announce(ctx: DeskContext) -> Response:
             client,
             name=name,
             seen=seen_hash,
-            act_id=ctx.action_id,
+            action_id=ctx.action_id,
             codes=ctx.desk.codes(),
             progress=report,
             seen_voters=seen_voters,
@@ -115,7 +115,7 @@ async def discard(ctx: DeskContext) -> Response:
     seen_hash = read_seen_hash(ctx.form, "hash")
 
     def discard_draft(client: Client) -> ActionResult:
-        return drafting.discard(client, ctx.desk.codes(), name, seen_hash, act_id=ctx.action_id)
+        return drafting.discard(client, ctx.desk.codes(), name, seen_hash, action_id=ctx.action_id)
 
     result = await ctx.desk.run(discard_draft)
     return ctx.after_action(result, lambda: redirect("/"))

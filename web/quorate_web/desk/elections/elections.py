@@ -45,7 +45,7 @@ async def extend(ctx: DeskContext) -> Response:
     mails_members = ctx.form.is_set("tell")
 
     def extend_and_mail(client: Client, name: str) -> ActionResult:
-        result = manage.extend(client, name, ends, act_id=ctx.action_id)
+        result = manage.extend(client, name, ends, action_id=ctx.action_id)
         if mails_members and result.outcome == ActionOutcome.DONE:
             sender_of(ctx.desk).start(Request(name, Kind.EXTENSION))
         return result
@@ -58,7 +58,7 @@ async def close(ctx: DeskContext) -> Response:
     """Close the election now."""
     if not confirmed(ctx):
         return await ask_to_confirm(ctx)
-    return await submit(ctx, partial(manage.close, act_id=ctx.action_id))
+    return await submit(ctx, partial(manage.close, action_id=ctx.action_id))
 
 
 @desk_page
@@ -72,7 +72,9 @@ async def annul(ctx: DeskContext) -> Response:
             return await ask_to_confirm(ctx)
         election_set = await ctx.desk.run(partial(find_set, name=name))
         ended = await ctx.desk.run(
-            lambda client: manage.annul(client, ctx.desk.folder, name, reason, act_id=ctx.action_id)
+            lambda client: manage.annul(
+                client, ctx.desk.folder, name, reason, action_id=ctx.action_id
+            )
         )
     except LocalError as error:
         return await show_error(ctx, describe_error(error))
@@ -91,7 +93,7 @@ async def annul(ctx: DeskContext) -> Response:
 @desk_page
 async def publish(ctx: DeskContext) -> Response:
     """Publish the result."""
-    return await submit(ctx, partial(manage.publish, act_id=ctx.action_id))
+    return await submit(ctx, partial(manage.publish, action_id=ctx.action_id))
 
 
 @desk_page

@@ -66,7 +66,9 @@ async def settle(ctx: DeskContext) -> Response:
     for restore in await ctx.desk.run(restores.open_restores):
         restored_us = restore.restore_time.ToMicroseconds()
         if str(restored_us) == ctx.form.value("restored"):
-            settle_restore = partial(restores.settle, restored_us=restored_us, act_id=ctx.action_id)
+            settle_restore = partial(
+                restores.settle, restored_us=restored_us, action_id=ctx.action_id
+            )
             result = await ctx.desk.run(settle_restore)
             return ctx.after_action(result, lambda: redirect("/"))
     return redirect("/")  # another officer was first

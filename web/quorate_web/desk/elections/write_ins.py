@@ -114,7 +114,7 @@ async def _preview_or_sign(ctx: DeskContext, review: Review, *, signs: bool) -> 
     if signs and confirmed(ctx):
         action_id = ctx.action_id
         act = await ctx.desk.run(
-            lambda client: write_in_review.sign(client, review, decisions, act_id=action_id)
+            lambda client: write_in_review.sign(client, review, decisions, action_id=action_id)
         )
         return ctx.after_action(act, lambda: RedirectResponse(_back_url(review), 303))
 

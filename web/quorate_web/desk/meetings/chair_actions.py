@@ -199,7 +199,9 @@ async def close_vote(ctx: DeskContext) -> Response | None:
 async def publish(ctx: DeskContext) -> None:
     """Show a result that waits for the chair."""
     vote = ctx.form.value("vote")
-    result = await ctx.desk.run(lambda client: manage.publish(client, vote, act_id=ctx.action_id))
+    result = await ctx.desk.run(
+        lambda client: manage.publish(client, vote, action_id=ctx.action_id)
+    )
     require(result)
 
 
@@ -220,6 +222,6 @@ async def casting_vote(ctx: DeskContext) -> None:
     answer = ctx.form.value("answer")
     if answer not in {"yes", "no"}:
         raise DeskError(lazy("Choose how the chair has voted."))
-    give = partial(decisions.give_casting_vote, yes=answer == "yes", act_id=ctx.action_id)
+    give = partial(decisions.give_casting_vote, yes=answer == "yes", action_id=ctx.action_id)
     result = await ctx.desk.run(lambda client: give(client, vote, question))
     require(result)

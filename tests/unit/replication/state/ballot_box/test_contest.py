@@ -272,7 +272,9 @@ def test_the_order_of_ballots_leaves_no_trace() -> None:
         machine = Machine()
         machine.given(*(register(name, request_id=name.encode()) for name in sorted(order)))
         definition = define(revote=True)
-        machine.given(draft(definition, act_id=b"1" * 16), announce(definition, act_id=b"2" * 16))
+        machine.given(
+            draft(definition, action_id=b"1" * 16), announce(definition, action_id=b"2" * 16)
+        )
         for name in order:
             answer = [len(name) % 3], [["abc".index(name[0])]]
             machine.given(vote(name, *answer, request_id=name.encode()))

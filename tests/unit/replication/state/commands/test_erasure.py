@@ -141,7 +141,7 @@ def test_an_older_format_and_a_malformed_action_erase_nobody(machine):
 def test_action_whose_opaque_id_is_somebodys_name_is_malformed(machine):
     action_id = b"i" * 16
     machine.given(register(opaque_id(action_id)))
-    assert machine.do(erase(NAME, act_id=action_id)) is Outcome.MALFORMED
+    assert machine.do(erase(NAME, action_id=action_id)) is Outcome.MALFORMED
     assert has_name(machine)
 
 
@@ -160,6 +160,6 @@ def test_election_of_another_group_does_not_delay_the_erasure(machine):
 def test_neither_a_voting_card_nor_an_erased_entry_is_a_person():
     hall, action_id = Hall(1), b"i" * 16
     card = card_name(hall.new_card())
-    hall.given(register(NAME), erase(NAME, act_id=action_id))
+    hall.given(register(NAME), erase(NAME, action_id=action_id))
     assert find_person(hall.state, card) is None
     assert find_person(hall.state, opaque_id(action_id)) is None

@@ -58,7 +58,7 @@ def announced(machine: Machine, **terms: Any) -> None:
 
 
 def test_every_action_logs_the_signed_object(machine: Machine) -> None:
-    machine.given(draft(BOARD, act_id=b"1" * 16))
+    machine.given(draft(BOARD, action_id=b"1" * 16))
     assert rows(machine) == [
         {
             "at": NOON,
@@ -90,7 +90,7 @@ def test_the_root_covers_all_rows_and_survives_a_restart(machine: Machine) -> No
 def test_a_repeated_action_is_idempotent(
     machine: Machine,
 ) -> None:
-    first = draft(BOARD, act_id=b"1" * 16)
+    first = draft(BOARD, action_id=b"1" * 16)
     machine.given(first, announce(BOARD))
     assert machine.do(first) is Outcome.ACCEPTED
     machine.restart()
@@ -100,8 +100,8 @@ def test_a_repeated_action_is_idempotent(
 
 
 def test_action_id_cannot_be_reused_for_another_action(machine: Machine) -> None:
-    machine.given(draft(BOARD, act_id=b"1" * 16))
-    other = act("annul", act_id=b"1" * 16, name="board", reason="a slip")
+    machine.given(draft(BOARD, action_id=b"1" * 16))
+    other = act("annul", action_id=b"1" * 16, name="board", reason="a slip")
     assert machine.do(other) is Outcome.REQUEST_ID_REUSED
 
 
@@ -124,9 +124,9 @@ def test_an_officers_name_needs_format_5_and_has_a_limit(
 
 
 def test_a_rejected_action_leaves_no_row_and_its_id_free(machine: Machine) -> None:
-    assert machine.do(announce(BOARD, act_id=b"1" * 16)) is Outcome.DRAFT_NOT_FOUND
+    assert machine.do(announce(BOARD, action_id=b"1" * 16)) is Outcome.DRAFT_NOT_FOUND
     assert rows(machine) == []
-    assert machine.do(draft(BOARD, act_id=b"1" * 16)) is Outcome.ACCEPTED
+    assert machine.do(draft(BOARD, action_id=b"1" * 16)) is Outcome.ACCEPTED
 
 
 def test_a_full_log_rejects_officers_and_reserves_half_for_signed_actions(
@@ -412,6 +412,6 @@ def test_audit_log_is_limited_in_bytes_too(
 
 
 def test_action_id_is_not_reused_with_another_object(machine: Machine) -> None:
-    machine.given(act("retention", act_id=b"i" * 16, seconds=60))
-    again = act("retention", act_id=b"i" * 16, seconds=120)
+    machine.given(act("retention", action_id=b"i" * 16, seconds=60))
+    again = act("retention", action_id=b"i" * 16, seconds=120)
     assert rejection_of(machine, again) is Outcome.REQUEST_ID_REUSED

@@ -17,8 +17,8 @@ from unit.replication.state.rejections import rejection_of
 TEXT = "Ann has declined."
 
 
-def remark(text=TEXT, name="board", act_id=None):
-    return act("remark", act_id=act_id, name=name, text=text)
+def remark(text=TEXT, name="board", action_id=None):
+    return act("remark", action_id=action_id, name=name, text=text)
 
 
 def texts_of(machine, name="board"):

@@ -259,8 +259,8 @@ def test_a_trustee_can_dispute_a_loss_only_before_the_layer_is_decrypted(
     election.cast("ada", [0])
     election.close()
     step, e = election.held.step_hashes()[0], election.definition.e
-    act_id = seed("a loss")[:16]
-    signature = election.trustees[1].signing.sign(signed_messages.lost(e, 1, 2, step, act_id))
+    action_id = seed("a loss")[:16]
+    signature = election.trustees[1].signing.sign(signed_messages.lost(e, 1, 2, step, action_id))
     output = {
         "by": 2,
         "election": to_base64(e),
@@ -268,13 +268,13 @@ def test_a_trustee_can_dispute_a_loss_only_before_the_layer_is_decrypted(
         "signature": to_base64(signature),
         "step": to_base64(step),
     }
-    election.give(election.act_under(act_id, "lost", output))
-    signature = election.trustees[0].signing.sign(signed_messages.here(e, 1, act_id))
+    election.give(election.act_under(action_id, "lost", output))
+    signature = election.trustees[0].signing.sign(signed_messages.here(e, 1, action_id))
     here = to_json(
         {
             "election": to_base64(e),
             "layer": 1,
-            "lost": to_base64(act_id),
+            "lost": to_base64(action_id),
             "signature": to_base64(signature),
         }
     )
