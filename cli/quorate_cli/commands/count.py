@@ -43,7 +43,7 @@ from quorate_cli.output.results import CountTable
 from quorate_client import LocalError
 from quorate_client.files.io import write_file
 from quorate_common.files.reading import read_bytes
-from quorate_counting import Question, QuestionError, Result
+from quorate_counting import Question, QuestionError, Result, memory_limits
 from quorate_counting.answer_words import describe_unsure, unsure
 from quorate_counting.formats import (
     MAX_BYTES,
@@ -279,7 +279,8 @@ def _count_files(  # noqa: PLR0913 - the files, and what to do with their counts
     refused = 0
     for file in _while_output_is_read(files):
         try:
-            ballots, result = count_file(file)
+            with memory_limits.lifted(console.warn):
+                ballots, result = count_file(file)
         except BallotFileError as error:
             refused += 1
             _print_errors(file, error, as_json=as_json)

@@ -28,6 +28,7 @@ from quorate_cli.output.times import format_iso, format_minute, format_time
 from quorate_client import ActionOutcome, LocalError, QuorateError, Unknown, new_request_id
 from quorate_client.files.io import read_file_or_pipe
 from quorate_common.commands import command_output
+from quorate_counting import memory_limits
 from quorate_counting.formats.readings import Reading
 from quorate_office.election_sets import find_whole, is_part
 from quorate_office.mail import Mailer
@@ -234,6 +235,7 @@ def _weight_label(poll: Poll) -> str:
 
 @app.command()
 @with_settings
+@memory_limits.lifted(console.warn)
 def enter(  # noqa: PLR0913 - the papers, and what the tellers confirm
     settings: Settings,
     name: PollArgument,

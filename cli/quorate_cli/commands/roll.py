@@ -15,6 +15,7 @@ from quorate_cli.output import console
 from quorate_cli.output import roll as output
 from quorate_cli.output.roll import counted
 from quorate_client import (
+    LocalError,
     NotDone,
 )
 from quorate_client.files.io import write_file
@@ -76,7 +77,13 @@ def export(
         roll = client.list_voters(page_size=_PAGE_SIZE)
     if file is not None:
         content = _as_csv(roll).encode("utf-8-sig")  # Excel looks for the byte order mark
-        write_file(file, content, mode=None, replace=False)
+        try:
+            write_file(file, content, mode=None, replace=False)
+        except LocalError as error:
+            if not settings.json:
+                raise
+            # Up to 0.4, --json ignored the file, so scripts may name one that exists.
+            console.warn(f"the roll is only printed: {error}")
     if settings.json:
         console.print_json(_as_json(roll))
     elif file is None:

@@ -25,6 +25,7 @@ from quorate_client import (
     Unknown,
 )
 from quorate_client.files.io import read_file_or_pipe
+from quorate_counting import memory_limits
 from quorate_counting.display import quoted
 from quorate_counting.formats.model import listing
 from quorate_counting.shares import WeightUnit
@@ -90,6 +91,7 @@ def _check_optional_name(value: str) -> str:
 
 
 @with_settings
+@memory_limits.lifted(console.warn)
 def import_(  # noqa: PLR0913 - what officers' files differ in
     settings: Settings,
     *,

@@ -24,7 +24,7 @@ from quorate_cli.options.root import check_timeout as check_timeout  # noqa: PLC
 from quorate_cli.options.root import file_name as file_name  # noqa: PLC0414
 from quorate_cli.options.root import non_empty as non_empty  # noqa: PLC0414
 from quorate_cli.options.suggestions import suggesting
-from quorate_cli.output.console import with_names
+from quorate_cli.output.console import warn, with_names
 from quorate_cli.output.times import format_time
 from quorate_client import Client, LocalError, Profile, VoterKey
 from quorate_client.profile import FILE_NAME
@@ -209,6 +209,7 @@ def with_settings(command: Callable[Concatenate[Settings, P], None]) -> Callable
         common_options = {name: kwargs.pop(name) for name in COMMON}
         settings = apply_settings(ctx, common_options)
         if _may_read_office(ctx):
+            _allow_large_photos(ctx)
             # Any path may be an officers' folder, or a file in one.
             paths = [value for value in kwargs.values() if isinstance(value, Path)]
             parents = [path.parent for path in paths]
@@ -223,6 +224,14 @@ def with_settings(command: Callable[Concatenate[Settings, P], None]) -> Callable
 def _may_read_office(ctx: typer.Context) -> bool:
     group = ctx.find_root().invoked_subcommand
     return group in _OFFICE_COMMANDS and (group, ctx.command.name) not in _CLUSTER_ONLY_COMMANDS
+
+
+def _allow_large_photos(ctx: typer.Context) -> None:
+    """Lift the desk's memory limits for the commands that read an election's file."""
+    if ctx.find_root().invoked_subcommand == "election":
+        from quorate_counting import memory_limits  # noqa: PLC0415 - other commands do without it
+
+        ctx.with_resource(memory_limits.lifted(warn))
 
 
 def apply_settings(ctx: typer.Context, options: Mapping[str, object]) -> Settings:

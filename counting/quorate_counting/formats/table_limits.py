@@ -2,6 +2,7 @@
 
 from typing import NamedTuple
 
+from quorate_counting import memory_limits
 from quorate_counting.formats.text import InputError
 
 # A workbook may have this much however small its file is, if the `TableLimits` allow it.
@@ -9,6 +10,10 @@ _BASE_CELLS = 3_000_000
 _BASE_TEXT_BYTES = 32 << 20
 _MAX_TEXT_RATIO = 4
 """The bytes of text that a workbook may have for each byte of its unpacked size."""
+_NEARLY_EMPTY = (
+    "the workbook spans millions of empty cells, which take much memory; copy the table that you "
+    "need to a new workbook"
+)
 
 
 class TableLimits(NamedTuple):
@@ -29,6 +34,7 @@ class WorkbookBudget:
 
     def __init__(self, limits: TableLimits, size: int) -> None:
         self._max_lines = limits.lines
+        self._full_max_cells = limits.cells
         self._max_cells = min(limits.cells, max(_BASE_CELLS, size // 2))
         self._max_text_bytes = min(limits.text_bytes, max(_BASE_TEXT_BYTES, _MAX_TEXT_RATIO * size))
         self._lines = 0
@@ -39,6 +45,9 @@ class WorkbookBudget:
         """Count the rectangle from A1 to a sheet's last cell."""
         self._lines += height
         self._cells += height * width
+        is_nearly_empty = self._max_cells < self._cells <= self._full_max_cells
+        if is_nearly_empty and memory_limits.may_exceed(_NEARLY_EMPTY):
+            self._max_cells = self._full_max_cells
         if self._cells > self._max_cells or self._lines > self._max_lines:
             raise InputError(
                 "cells",

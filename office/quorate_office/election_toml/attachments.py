@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from quorate_client.errors import LocalError
 from quorate_common.attachments import MAX_PHOTO_BYTES, MAX_STATEMENT_FILE_BYTES
 from quorate_common.messages import Message
+from quorate_counting import memory_limits
 from quorate_counting.details import MAX_STATEMENT_BYTES
 
 if TYPE_CHECKING:
@@ -32,6 +33,10 @@ _WEBP_COPIES = 4
 """The memory that decoding a WebP image takes, in copies of the image."""
 _BLOCK_BYTES = 64 << 20
 """glibc gives a block of this size back at once. It keeps smaller ones, for each thread."""
+_MUCH_MEMORY = (
+    "a large WebP or progressive JPEG photo takes much memory, and the desk would refuse it; save "
+    "a smaller copy"
+)
 _decoding = Lock()  # the memory is enough for one photo at a time
 
 
@@ -91,7 +96,9 @@ def _thumbnail(source: bytes) -> "Picture":
         buffered = _buffered_pixels(opened)
         opened.draft("RGB", (2 * PHOTO_SIDE_PX, 2 * PHOTO_SIDE_PX))
         pixels = opened.width * opened.height
-        if pixels + buffered > MAX_SOURCE_PIXELS or max(opened.size) > _MAX_SOURCE_SIDE_PX:
+        if pixels > MAX_SOURCE_PIXELS or max(opened.size) > _MAX_SOURCE_SIDE_PX:
+            raise _too_large()
+        if pixels + buffered > MAX_SOURCE_PIXELS and not memory_limits.may_exceed(_MUCH_MEMORY):
             raise _too_large()
         image = _reduced(opened) if pixels > _MAX_COPIED_PIXELS else _as_rgba(opened)
         image.info.clear()  # Pillow would write all fields again, and fails on odd ones

@@ -2,6 +2,7 @@
 
 import re
 import unicodedata
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 
 from quorate_common.messages import Message
@@ -213,13 +214,18 @@ def check_shared_fields(voters: Sequence[Entry]) -> Iterator[Finding]:
 def check_addresses(voters: Sequence[Entry], *, has_email_column: bool) -> Iterator[Finding]:
     """Report addresses in names and groups, which would reach the nodes.
 
-    If the list has a column for addresses, one in a group has slipped from it. That is an error.
+    If the list has a column for addresses, one in a group has slipped from it. That is an error,
+    since the member would miss their group's elections. But a group that several members with
+    addresses of their own share is named after a mailing list.
     """
+    group_sizes = Counter(voter.group for voter in voters if voter.email)
     for voter in voters:
         if contains_email(voter.name):
             yield note(voter.line, _email_on_roll(voter.name))
         if contains_email(voter.group):
-            yield Finding(voter.line, _email_on_roll(voter.group), wrong=has_email_column)
+            is_mailing_list = group_sizes[voter.group] > 1
+            has_slipped = has_email_column and not is_mailing_list
+            yield Finding(voter.line, _email_on_roll(voter.group), wrong=has_slipped)
 
 
 def _email_on_roll(text: str) -> Message:

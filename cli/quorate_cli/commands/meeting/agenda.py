@@ -184,7 +184,7 @@ def add(  # noqa: PLR0913 - a vote has that many properties
         bool | None,
         typer.Option(
             "--roll-call/--no-roll-call",
-            help=f"{_ROLL_CALL} Default: as the meeting, or as the amended motion.",
+            help=f"{_ROLL_CALL} Default: as the meeting.",
         ),
     ] = None,
     no_vote: Annotated[bool, typer.Option("--no-vote", help="An item without a vote.")] = False,
@@ -230,7 +230,7 @@ def add(  # noqa: PLR0913 - a vote has that many properties
         draft = draft_of(question, secret=secret, excluded=excluded)
         if roll_call is None:
             motion = find_item(meeting, amends) if amends else None
-            roll_call = roll_calls.inherited(meeting, motion, secret=secret)
+            roll_call = _default_roll_call(meeting, motion, secret=secret)
         draft = _with_roll_call(draft, roll_call=roll_call)
         draft = weighting.weigh(meeting, draft, weighted=weighted)
         if no_vote:
@@ -248,6 +248,21 @@ def add(  # noqa: PLR0913 - a vote has that many properties
         warn_of_untold_changes(client, codes, name)
         _warn_of_lost_proxies(client, codes, meeting, draft)
         _advise_on_weights(settings, meeting, draft, result, is_default=count_every_ballot is None)
+
+
+def _default_roll_call(meeting: Meeting, motion: MeetingVote | None, *, secret: bool) -> bool:
+    """Return whether a new vote is a roll call, and warn if only its motion is one.
+
+    Scripts from before 0.7 enter such an amendment's papers without names, which a roll call needs.
+    """
+    is_inherited = roll_calls.inherited(meeting, motion, secret=secret)
+    if is_inherited and not meeting.terms.roll_call:
+        console.warn(
+            "the motion is a roll call, but this amendment is not; choose with --roll-call or "
+            "--no-roll-call, which `quorate meeting reword` takes too"
+        )
+        return False
+    return is_inherited
 
 
 def _motion_before_place(meeting: Meeting, typed: str) -> str:

@@ -1,0 +1,31 @@
+"""Whether a file that needs much memory is refused, or read with a warning.
+
+Some limits only keep a desk within its memory: those on a workbook's empty cells, and on a photo's
+decoder. A command has its process to itself, so it lifts them. The other limits always hold.
+"""
+
+from collections.abc import Callable, Generator
+from contextlib import contextmanager
+from contextvars import ContextVar
+from functools import cache
+
+_WARN = ContextVar[Callable[[str], None] | None]("warn_of_memory", default=None)
+
+
+@contextmanager
+def lifted(warn: Callable[[str], None]) -> Generator[None]:
+    """Lift these limits in the current thread. `warn` gets each warning once."""
+    reset_token = _WARN.set(cache(warn))
+    try:
+        yield
+    finally:
+        _WARN.reset(reset_token)
+
+
+def may_exceed(warning: str) -> bool:
+    """Return whether the limits are lifted, and give the warning if they are."""
+    warn = _WARN.get()
+    if warn is None:
+        return False
+    warn(warning)
+    return True
