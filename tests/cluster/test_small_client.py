@@ -68,6 +68,33 @@ def test_the_small_client_has_the_version_and_the_requirements_of_the_whole():
     assert set(small["project"]["dependencies"]) < set(whole["project"]["dependencies"])
 
 
+@pytest.mark.long
+@pytest.mark.parametrize("whole", [[ROOT], ["--editable", ROOT]], ids=["wheel", "editable"])
+def test_the_small_client_neither_shadows_the_whole_nor_takes_its_files_away(whole, tmp_path):
+    uv = find_uv_bin()
+    python = tmp_path / "both/bin/python"
+    environment = os.environ | {"UV_SYSTEM_CERTS": "1", "PYTHONPATH": ""}
+    names = [
+        "quorate_client",
+        "quorate_common",
+        "quorate_counting",
+        "quorate_proto",
+        "quorate_record",
+    ]
+    script = f"import importlib.util as u; print([u.find_spec(name).origin for name in {names}])"
+
+    def pip(command, *arguments):
+        run(uv, "pip", command, "--python", python, *arguments, env=environment)
+        return run(python, "-I", "-c", script)
+
+    run(uv, "venv", "--python", sys.executable, tmp_path / "both")
+    origins = pip("install", "--no-deps", "--reinstall", *whole)
+    assert pip("install", "--no-deps", "--reinstall", ROOT / "client") == origins
+    assert pip("uninstall", "quorate-client") == origins
+    pip("install", "--no-deps", ROOT / "client")
+    assert pip("uninstall", "quorate").count("quorate-small-client") == len(names)
+
+
 @pytest.mark.cluster
 @pytest.mark.long
 def test_the_small_client_casts_an_ordinary_and_a_secret_ballot(cluster, tmp_path):
