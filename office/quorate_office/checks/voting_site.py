@@ -28,8 +28,9 @@ NO_NODE = "it answers, but reaches no node that takes ballots"
 """The result of `readiness_problem` for a web server that runs without its cluster."""
 LIBRARY_MISSING = Message(
     "the voting site lacks the library TweetNaCl.js, so Chrome and Edge before version 137, "
-    "Firefox before 130 and Safari before 18.4 cannot cast secret ballots; to install it, run "
-    "“sudo apt-get install node-tweetnacl” on the site's server",
+    "Firefox before 130 and Safari before 18.4 cannot cast secret ballots; to install it, save "
+    "https://cdn.jsdelivr.net/npm/tweetnacl@1.0.3/nacl-fast.js in the folder "
+    "/usr/local/share/nodejs/tweetnacl on the site's server",
     code="check-library-missing",
 )
 

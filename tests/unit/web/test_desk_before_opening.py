@@ -177,9 +177,7 @@ def test_working_site_mail_and_backup_pass_without_a_mail_being_sent(
     assert "Try the address on a phone too" in page.text
 
 
-def test_site_without_tweetnacl_names_the_browsers_and_the_command(
-    desk, keys, tmp_path, monkeypatch
-):
+def test_site_without_tweetnacl_names_the_browsers_and_a_source(desk, keys, tmp_path, monkeypatch):
     monkeypatch.setattr(tweetnacl, "PREFIXES", ())
     library_file.cache_clear()
     with serving(voting_site(), *keys) as port:
@@ -187,7 +185,7 @@ def test_site_without_tweetnacl_names_the_browsers_and_the_command(
         found = rows(result(desk))
     assert "Works" in found["site"]
     assert "Safari before 18.4 cannot cast secret ballots" in found["browsers"]
-    assert "sudo apt-get install node-tweetnacl" in found["browsers"]
+    assert "nacl-fast.js in the folder /usr/local/share/nodejs/tweetnacl" in found["browsers"]
 
 
 @needs_library

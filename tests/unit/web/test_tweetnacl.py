@@ -1,6 +1,7 @@
 """TweetNaCl.js is a pinned dependency: where it is found, and what happens without it."""
 
 import os
+import re
 import subprocess
 from pathlib import Path
 
@@ -9,6 +10,7 @@ from starlette.applications import Starlette
 from starlette.routing import Mount
 from starlette.testclient import TestClient
 
+from quorate_office.checks.voting_site import LIBRARY_MISSING
 from quorate_office.page_check import folder_manifest, installed_manifest
 from quorate_record.formats.booth_manifest import (
     DEPENDENCIES,
@@ -108,7 +110,7 @@ def test_build_script_puts_the_library_where_the_server_looks(prefixes):
 
 
 def test_build_script_without_a_matching_copy_warns_and_installs_nothing(tmp_path):
-    for program in ("sha256sum", "apt-get"):
+    for program in ("sha256sum", "apt-get", "curl"):
         (tmp_path / program).write_text("#!/bin/sh\nexit 1\n")
         (tmp_path / program).chmod(0o755)
     fetched = subprocess.run(
@@ -121,3 +123,27 @@ def test_build_script_without_a_matching_copy_warns_and_installs_nothing(tmp_pat
     assert fetched.returncode == 6
     assert "older browsers cannot cast secret ballots" in fetched.stderr
     assert not (tmp_path / "installation").exists()
+
+
+@needs_library
+@pytest.mark.parametrize(("served", "status"), [(LIBRARY, 0), (b"spy()", 6)], ids=["same", "other"])
+def test_build_script_without_apt_downloads_the_pinned_file(served, status, tmp_path, prefixes):
+    (tmp_path / "served.js").write_bytes(served)
+    (tmp_path / "apt-get").write_text("#!/bin/sh\nexit 127\n")
+    (tmp_path / "apt-get").chmod(0o755)
+    script = FETCH.read_text().replace("/opt/quorate /usr/local /usr", "/nonexistent")
+    script = re.sub(r"(?m)^url=.*", f"url=file://{tmp_path}/served.js", script)
+    fetched = subprocess.run(
+        ["/bin/sh", "-c", script, FETCH, prefixes[0]],
+        env={"PATH": f"{tmp_path}:{os.defpath}"},
+        check=False,
+    )
+    assert fetched.returncode == status
+    assert (prefixes[0] / FILE).exists() == (status == 0)
+
+
+def test_advice_names_the_build_scripts_source_and_a_folder_where_the_server_looks():
+    url, folder = re.search(r"save (\S+) in the folder (\S+)", str(LIBRARY_MISSING)).groups()
+    assert f"\nurl={url}\n" in FETCH.read_text()
+    saved = Path(folder, url.rpartition("/")[2])
+    assert saved in [prefix / FILE for prefix in tweetnacl.PREFIXES]

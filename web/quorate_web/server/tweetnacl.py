@@ -11,7 +11,7 @@ from quorate_common.files.reading import read_bytes
 from quorate_record.formats.booth_manifest import PageFile
 
 PREFIXES = (Path(sys.prefix), Path("/usr/local"), Path("/usr"))
-"""The image and the servers' package have a copy in the first, and Debian's package in the last."""
+"""`make`, the image and the servers' package put a copy in the first, and Debian in the last."""
 _BELOW_PREFIX = "share/nodejs/tweetnacl/nacl-fast.js"
 
 

@@ -46,7 +46,7 @@ def test_page_is_genuine_without_the_library_but_not_with_another(terminal: Term
         del site.answers[f"/booth/{TWEETNACL}"]
         out, err = terminal.run("page", "check", site.address, "--hash", page_hash)
         assert "is the page of this hash" in out
-        assert "node-tweetnacl" in err
+        assert "tweetnacl@1.0.3/nacl-fast.js" in err
         site.answers[f"/booth/{TWEETNACL}"] = (200, {}, b"spy")
         out, _ = terminal.run("page", "check", site.address, "--hash", page_hash, exit_code=1)
         assert f"{TWEETNACL}  does not match the list of files" in out
