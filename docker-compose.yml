@@ -24,7 +24,7 @@ x-node: &node
   security_opt: ["no-new-privileges:true"]
   mem_limit: 1536m  # enough for 100,000 members; a leak kills the container, not the host
   pids_limit: 400  # a dozen threads, and more for each core of the host
-  cpus: 1.0
+  cpus: ${QUORATE_CPUS:-1.0}
   logging:
     driver: json-file
     options: {max-size: 10m, max-file: "3"}
@@ -51,7 +51,7 @@ x-server: &server
       condition: service_completed_successfully
   restart: unless-stopped
   mem_limit: 512m
-  cpus: 1.0
+  cpus: ${QUORATE_CPUS:-1.0}
   logging:
     driver: json-file
     options: {max-size: 10m, max-file: "3"}
@@ -335,7 +335,7 @@ networks:
   access:  # to the internet. Docker routes through a container's first network in alphabetical order
   cluster:  # without masquerading, so the containers cannot reach other networks
     driver: bridge
-    driver_opts:
+    driver_opts:  # Podman refuses this: see docs/operations/docker-compose.md
       com.docker.network.bridge.enable_ip_masquerade: "false"
   proxy:  # from Caddy to the web servers
     internal: true

@@ -39,6 +39,7 @@ SETTINGS = (
     "ACME_DIRECTORY",
     "ACME_ROOT",
     "BACKUP_OFF_SITE",
+    "CPUS",
 )
 CALL_S = 2.0
 TIMEOUT_S = 180.0  # for a cluster of containers on a busy machine; never a measurement

@@ -1,5 +1,7 @@
 """What the containers are allowed, what each volume holds, and what the image is made of."""
 
+import os
+import re
 import tarfile
 from collections.abc import Mapping
 from pathlib import Path
@@ -44,6 +46,20 @@ def test_a_node_may_do_little_and_takes_a_limited_part_of_its_machine(project: P
         assert min(host["Memory"], host["NanoCpus"], host["PidsLimit"]) > 0
         assert {"max-size", "max-file"} <= set(host["LogConfig"]["Config"])
         assert known["Config"]["Healthcheck"]["Test"][0] == "CMD"
+
+
+def test_the_manuals_settings_drop_what_podman_and_some_kernels_refuse(new_project):
+    guide = (ROOT / "docs/operations/docker-compose.md").read_text()
+    with new_project() as project:
+        override_file = project.folder / "podman.yml"
+        override_file.write_text(re.search(r"(?s)```yaml\n(.*?)```", guide)[1])
+        project.environment["COMPOSE_FILE"] += f"{os.pathsep}{override_file}"
+        project.environment["QUORATE_CPUS"] = "0"
+        project.up()
+
+        assert "cpus" not in project.compose("config").stdout
+        assert project.inspect("n1")["HostConfig"]["NanoCpus"] == 0
+        assert "masquerade" not in docker("network", "inspect", project.network)
 
 
 def test_only_the_voters_port_is_published_and_only_on_loopback(project: Project) -> None:

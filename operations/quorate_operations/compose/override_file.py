@@ -32,7 +32,7 @@ x-node: &node
   security_opt: ["no-new-privileges:true"]
   mem_limit: 1536m  # enough for 100,000 members; a leak kills the container, not the host
   pids_limit: 400  # a dozen threads, and more for each core of the host
-  cpus: 1.0
+  cpus: ${QUORATE_CPUS:-1.0}
   logging:
     driver: json-file
     options: {max-size: 10m, max-file: "3"}
