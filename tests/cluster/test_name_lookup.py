@@ -64,6 +64,11 @@ def test_a_record_counts_once_every_name_server_has_it(connected, dns):
     dns.publish(f"changed A {OLD}")
     dns.publish(f"changed A {NEW}", f"added A {NEW}", servers=(FIRST,))
     assert call(connected.desk, "addresses_of", "changed", "added") == [[OLD, NEW], []]
+    assert call(connected.desk, "describe_answers", "changed", "added", "none") == [
+        f"changed.example.org has {NEW} at ns1.example.org, but {OLD} at ns2.example.org",
+        f"added.example.org has {NEW} at ns1.example.org, but no address at ns2.example.org",
+        "none.example.org has no address at ns1.example.org and ns2.example.org",
+    ]
 
 
 def test_an_alias_is_followed_into_another_zone_and_not_round_a_loop(connected, dns):
@@ -82,3 +87,20 @@ def test_a_machine_that_may_ask_only_its_resolver_does_so(connected, dns):
     assert call(machine, "reaches_name_servers", "strict") == [False]
     assert "strict" not in dns.asked()
     assert call(machine, "addresses_of", "strict") == [[NEW]]
+    assert call(machine, "describe_answers", "strict") == [
+        f"strict.example.org has {NEW} at this computer's resolver"
+    ]
+
+
+def test_the_parents_referral_counts_where_the_resolver_knows_other_name_servers():
+    private = "10.1.2.3"
+    with network() as connected:
+        dns = NameServers(connected)
+        dns.serve(connected.desk)
+        dns.split(f"moved A {OLD}", f"deleted A {OLD}", f"both A {private}", f"inner A {private}")
+        dns.publish(f"vote A {NEW}", f"moved A {NEW}", f"both A {NEW}")
+        names = ("vote", "moved", "deleted", "both", "inner")
+        inside = call(connected.desk, "resolved_here", *names)
+        outside = call(connected.desk, "addresses_of", *names)
+    assert inside == [[], [OLD], [OLD], [private], [private]]
+    assert outside == [[NEW], [NEW], [], [NEW], [private]]

@@ -17,7 +17,7 @@ from typing import Self
 
 from quorate_client import LocalError, NotDone
 from quorate_operations.deploy.bootstrap import shipped
-from quorate_operations.deploy.name_lookup import addresses_of, resolved_here
+from quorate_operations.deploy.name_lookup import addresses_of, describe_answers, resolved_here
 from quorate_operations.deploy.ssh import Server
 from quorate_operations.hostnames import LOOPBACK, is_private
 
@@ -156,7 +156,7 @@ def resolve(domains: Sequence[str], *, has_public_ca: bool) -> dict[str, list[st
         raise NotDone(
             f"DNS does not know {' and '.join(missing)}. Where you manage your domain, give each"
             " an A record with the server's public IP address, and a TTL of 300. Then repeat this"
-            " command; nothing was changed"
+            f" command; nothing was changed ({describe_answers(missing[0])})"
         )
     if has_public_ca and (problem := private_address_problem(published)):
         raise NotDone(f"{problem}; nothing was changed")

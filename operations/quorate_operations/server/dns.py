@@ -20,7 +20,12 @@ from quorate_operations.deploy.machine import (
     private_address_problem,
     resolved_on,
 )
-from quorate_operations.deploy.name_lookup import addresses_of, reaches_name_servers, resolved_here
+from quorate_operations.deploy.name_lookup import (
+    addresses_of,
+    describe_answers,
+    reaches_name_servers,
+    resolved_here,
+)
 from quorate_operations.hostnames import is_loopback, is_private
 from quorate_operations.server.gathering import Host
 
@@ -156,9 +161,10 @@ class _Check:
         """Yield what is wrong now, with one message for all names that have the same problem."""
         published = {name: _usable_addresses(name) for name in self._records}
         if missing := [name for name in published if not published[name]]:
-            yield f"no record yet for {', '.join(missing)}"
+            yield f"no record yet for {', '.join(missing)} ({describe_answers(missing[0])})"
         if self._has_public_ca and (problem := private_address_problem(published)):
-            yield problem
+            private = [name for name in published if any(map(is_private, published[name]))]
+            yield f"{problem} ({describe_answers(private[0])})"
             return
 
         self.unproven = self._unprovable_address(published)
@@ -169,7 +175,7 @@ class _Check:
         verb = "leads" if len(names) == 1 else "lead"
         yield (
             f"{', '.join(names)} {verb} to {', '.join(sorted(strays))}, where your server does not"
-            f" answer. {PROXY_ADVICE}. {self._advice(strays)}"
+            f" answer ({describe_answers(names[0])}). {PROXY_ADVICE}. {self._advice(strays)}"
         )
 
     def _strays(self, published: Mapping[str, Sequence[str]]) -> set[str]:

@@ -9,6 +9,7 @@ from support.hosts.machines import Network, Place
 TOOLS = ("nsd", "unbound", "nft")
 RESOLVER = "10.0.0.254"
 ROOT, FIRST, SECOND = "192.0.2.1", "192.0.2.2", "192.0.2.3"
+INSIDE = "192.0.2.4"
 
 # The last number has a resolver remember a missing name for an hour.
 _HEAD = "$TTL 3600\n@ SOA ns.org. admin.org. 1 3600 3600 3600 3600\n"
@@ -43,7 +44,7 @@ server:
     do-ip6: no
     username: ""
     chroot: ""
-    pidfile: ""
+    pidfile: /root/dns/unbound.pid
     module-config: iterator
     logfile: /root/dns/queries
     log-queries: yes
@@ -75,6 +76,16 @@ class NameServers:
         (folder / "nsd.conf").write_text(settings)
         self._desk.run(f"""ip address add {address} dev lo
 nsd -c /root/dns/{address}/nsd.conf >/dev/null 2>&1""")
+
+    def split(self, *records: str) -> None:
+        """Have the resolver take example.org from a server that the parent zone does not name."""
+        zone = f"@ NS ns1\nns1 A {INSIDE}\n" + "".join(f"{record}\n" for record in records)
+        self._start_nsd(INSIDE, {"example.org.": zone})
+        stub = f"stub-zone:\n    name: example.org\n    stub-addr: {INSIDE}\n"
+        (self._folder / "unbound.conf").write_text(_UNBOUND + stub)
+        self._desk.run(f"""kill $(cat dns/unbound.pid)
+while ss -Hlnut src {RESOLVER} sport 53 | grep -q .; do sleep 0.05; done
+unbound -c /root/dns/unbound.conf >/dev/null 2>&1""")
 
     def serve(self, place: Place) -> None:
         """Have a machine ask the resolver, and reach the name servers."""

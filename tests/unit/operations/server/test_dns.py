@@ -54,6 +54,8 @@ def outside(monkeypatch):
 
     for module in (dns, machine, installation):
         monkeypatch.setattr(module, "addresses_of", lambda _: outside.addresses)
+    for module in (dns, machine):
+        monkeypatch.setattr(module, "describe_answers", lambda name: f"asked ns1 for {name}")
     monkeypatch.setattr(dns, "accepts_connection", accepts_connection)
     monkeypatch.setattr(dns, "answering", answering)
     monkeypatch.setattr(dns, "TIMEOUT_S", -1)
@@ -99,6 +101,13 @@ def test_a_dns_providers_proxy_is_named_once(own, outside):
         last_line_for(host_with(own))
     assert str(raised.value).count("proxy") == 1
     assert "/etc/hosts" not in str(raised.value)
+
+
+@pytest.mark.parametrize("published", [[], [PRIVATE], [OTHER]])
+def test_each_problem_names_the_servers_that_were_asked(published, outside):
+    outside.addresses = published
+    with pytest.raises(NotDone, match=f"asked ns1 for {SITE}"):
+        last_line_for(host_with(OWN))
 
 
 def test_addresses_that_a_server_makes_up_for_its_host_name_are_no_records(outside):
