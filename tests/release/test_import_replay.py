@@ -103,7 +103,7 @@ CORRECTIONS = (
         like=V0_4,
     ),
     Correction(
-        "Unlike 0.3, takes a known name under another number for that member",
+        "Takes a known name under another number for that member",
         [V0_3],
         lambda case: case.change == "another number" and _has(case, "number"),
         like=V0_4,
