@@ -1,10 +1,14 @@
 """The records of the further workloads, added to those of the shipped run."""
 
+from collections import Counter
 from collections.abc import Mapping
 from dataclasses import dataclass, field, fields
 from typing import Self
 
+from chaos.sealed.results import count_kinds
 from quorate_operations.chaos.run.records import NodeFinal, Op, Run
+from quorate_record.audit.audit import audit
+from quorate_record.formats import archive
 from support.clubs.store_desks import StoreCall, StoreFinal
 
 
@@ -104,6 +108,7 @@ class FullRun(Run):
                 "held": len(self.sealed),
                 "final": self._sealed_to_their_end(),
                 "ballots": sum(len(election.ballots) for election in self.sealed),
+                **self._sealed_kinds(),
             },
         }
 
@@ -114,6 +119,18 @@ class FullRun(Run):
             "meeting": f"{self.proxy_votes} votes with ballots by proxy",
             "erased": f"{self.erased} voters, with their elections",
         }
+
+    def _sealed_kinds(self) -> Counter[str]:
+        """Return the kinds of votes in the sealed elections' outcomes."""
+        kinds = Counter[str]()
+        for election in self.sealed:
+            written = max(election.finals.values(), key=len, default=b"")
+            if not written:
+                continue
+            _, record = audit(archive.read(written))
+            if record is not None and record.outcome is not None:
+                kinds.update(count_kinds(record))
+        return kinds
 
     def _sealed_to_their_end(self) -> int:
         return sum(election.stage == "FINAL" for election in self.sealed)

@@ -58,6 +58,8 @@ def test_every_promise_is_kept_under_chaos(tmp_path: Path, seconds: float, kinds
     assert ballots["acknowledged"] > 0, "nothing was tried"
     # where members come and go it may be annulled
     assert not kinds or report["sealed"]["final"] > 0, "no sealed election came to its end"
+    for kind in ("cumulative_votes", "written_votes", "reviews"):
+        assert not kinds or report["sealed"][kind] > 0, f"no sealed election had {kind}"
     assert not kinds or report["proxy_votes"] > 0, "nobody voted by proxy"
     assert not kinds or report["erased"] > 0, "nobody was erased"
     assert not kinds or report["rekey_races"] > 0, "no code was replaced during a vote"

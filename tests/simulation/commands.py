@@ -76,18 +76,29 @@ def vote(election: str, voter: str, choice: str, request_id: bytes) -> pb.Comman
     return pb.Command(cast_ballot=command)
 
 
-def vote_by_bylaws(election: str, voter: str, choice: str, request_id: bytes) -> pb.Command:
-    """Return the command that gives a choice the only yes and two votes, and writes it in."""
+def spelling_of(choice: str) -> str:
+    """Return what a voter writes in who prefers this choice."""
+    return f"{choice}!"
+
+
+def answers_by_bylaws(choice: str) -> list[list[object]]:
+    """Return the answers that give a choice the only yes and two votes, and write it in."""
     number = CHOICES.index(choice)
     grades = [2 if other == choice else 0 for other in CHOICES]
     votes = [0] * len(CHOICES)
     votes[number] = 2
     votes[number - 1] = 1
+    spelling = spelling_of(choice)
+    return [grades, votes, [spelling], [[spelling, 2]]]
+
+
+def vote_by_bylaws(election: str, voter: str, choice: str, request_id: bytes) -> pb.Command:
+    """Return the command that casts `answers_by_bylaws`."""
     command = pb.CastBallot(
         request_id=request_id,
         bearer=_bearer(voter),
         election_name=election,
-        vote=to_json([grades, votes, [f"{choice}!"], [[f"{choice}!", 2]]]),
+        vote=to_json(answers_by_bylaws(choice)),
     )
     return pb.Command(cast_ballot=command)
 

@@ -43,6 +43,8 @@ FIRST_WITH_BOARDS = 101
 DISTRICTS_EVERY = 8  # from seed FIRST_WITH_DISTRICTS on
 FIRST_WITH_DISTRICTS = 1003
 WRONG_CLOCK_EVERY = 11
+WRITE_INS_EVERY = 8  # sealed ones, from seed FIRST_WITH_WRITE_INS on
+FIRST_WITH_WRITE_INS = 2004
 
 
 @dataclass(frozen=True, slots=True)
@@ -98,6 +100,7 @@ def _run(seed: int, size: int, began: float, *, keep_trace: bool, until: str) ->
         with_districts=seed in range(FIRST_WITH_DISTRICTS, seed + 1, DISTRICTS_EVERY),
         with_bylaws=seed % BYLAWS_EVERY == 2,
         with_wrong_clock=seed % WRONG_CLOCK_EVERY == 0,
+        with_sealed_write_ins=seed in range(FIRST_WITH_WRITE_INS, seed + 1, WRITE_INS_EVERY),
     )
     nemesis = Nemesis(cluster, split(rng))
     violations, early = list[str](), list[str]()
@@ -131,7 +134,8 @@ def _run(seed: int, size: int, began: float, *, keep_trace: bool, until: str) ->
         virtual_s=cluster.loop.now,
         real_s=time.perf_counter() - began,
         counts=_counts(cluster, history)
-        | {"store commits": commits, "clocks set back": int(workload.wrong_clock.is_audited)},
+        | {"store commits": commits, "clocks set back": int(workload.wrong_clock.is_audited)}
+        | {f"sealed {kind}": count for kind, count in workload.sealed_write_ins.counts.items()},
         trace=cluster.trace.lines() if keep_trace or violations else [],
     )
 

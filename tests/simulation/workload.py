@@ -22,6 +22,7 @@ from simulation.loop import VirtualLoop
 from simulation.meetings import SimMeeting
 from simulation.officer import SimOfficer
 from simulation.rpc import Lost, Server, ask
+from simulation.sealed_write_ins import SealedWriteIns
 from simulation.signed_roll import SignedRoll
 from simulation.wrong_clock import WrongClock
 from support.clubs.store_desks import Desks
@@ -42,6 +43,7 @@ class Workload:
         with_districts: whether sets of elections are announced too.
         with_bylaws: whether one officer asks the questions that bylaws demand.
         with_wrong_clock: whether all machines have a wrong time for a while.
+        with_sealed_write_ins: whether a secret ballot has cumulative votes and write-ins.
     """
 
     def __init__(  # noqa: PLR0913 - options by keyword
@@ -58,6 +60,7 @@ class Workload:
         with_districts: bool = False,
         with_bylaws: bool = False,
         with_wrong_clock: bool = False,
+        with_sealed_write_ins: bool = False,
     ) -> None:
         self._loop, self._servers = loop, servers
         self._history, self._rng = history, rng
@@ -68,6 +71,8 @@ class Workload:
         self._with_desks, self._with_electorates = with_desks, with_electorates
         self.wrong_clock = WrongClock(self._requests, servers, history, rng)
         self._with_wrong_clock = with_wrong_clock
+        self.sealed_write_ins = SealedWriteIns(self._requests, history, rng)
+        self._with_sealed_write_ins = with_sealed_write_ins
         self._with_bylaws = with_bylaws
         self._with_boards = with_boards
         self._with_districts = with_districts
@@ -96,6 +101,8 @@ class Workload:
             clients.append(SimDistricts(self._requests, self._history, self._rng).work())
         if self._with_wrong_clock:
             clients.append(self.wrong_clock.work())
+        elif self._with_sealed_write_ins:  # a run has room for one `AuditedElection`
+            clients.append(self.sealed_write_ins.work())
         tasks = [self._loop.create_task(client) for client in clients]
         for task in tasks:
             await task

@@ -54,6 +54,7 @@ OPEN_SEATS = Question.from_json(
 """It has no candidate, and needs data format 9."""
 SPELLINGS = ("zoe", "Z. Park", "Mickey")
 """What voters write in, by their choice. The first two mean one person, and the last nobody."""
+MEANT = dict.fromkeys(SPELLINGS[:2], "Zoe Park")
 VOTERS = 15
 OPEN_S = (3.0, 8.0)
 ANNULLED = 0.2  # how often an election is taken back
@@ -120,10 +121,9 @@ class Holding:
             choice, request_id = self._rng.randrange(3), new_request_id()
             vote: Vote = [[choice], [[choice]], [choice]]
             if self._has_bylaws:
-                twos = [2 if other == choice else 0 for other in range(3)]
-                vote = [*vote, twos, twos, [SPELLINGS[choice]]]  # both votes, and the only yes
+                vote = [*vote, *answers_to_bylaws(choice)]
             if self._has_open_seats:
-                vote = [*vote, [[SPELLINGS[choice], 2]]]
+                vote = [*vote, answer_to_open_seats(choice)]
             cast = await answer_to(
                 partial(client.cast_vote, name, vote, by=token, request_id=request_id)
             )
@@ -198,6 +198,17 @@ class Holding:
         """Do it once, however often it must be asked for; None: no, as before an upgrade."""
         act = await answer_to(partial(do, act_id=secrets.token_bytes(16)))
         return None if act is None else act.outcome
+
+
+def answers_to_bylaws(choice: int) -> Vote:
+    """Return the answers that give a choice both votes and the only yes, and write in a name."""
+    twos = [2 if other == choice else 0 for other in range(3)]
+    return [twos, twos, [SPELLINGS[choice]]]
+
+
+def answer_to_open_seats(choice: int) -> list[list[str | int]]:
+    """Return the answer that gives both votes to a written name."""
+    return [[SPELLINGS[choice], 2]]
 
 
 async def answer_to(call: Callable[[], Awaitable[T]]) -> T | None:

@@ -10,13 +10,16 @@
 5. It comes to its end, unless officers have annulled it: `sealed-unfinished`.
 6. Its log has exactly the acknowledged marks for paper, and nobody who is marked has an online
    ballot: `marks-differ`, `mark-and-ballot`.
+7. Its confirmed result is that of the ballots with receipts: see `results.py`.
 """
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from struct import Struct
 
 from chaos.full_records import FullRun, SealedElection
+from chaos.load.officer import MEANT
+from chaos.sealed.results import Ballot, compare_results
 from quorate_operations.chaos.run.records import Violation
 from quorate_proto.signing.encoding import digest
 from quorate_record.audit.audit import audit
@@ -59,6 +62,21 @@ def _judge(election: SealedElection) -> Iterator[tuple[str, str]]:
     if books and books[0].board is not None:
         yield from _compare(election, books[0])
         yield from _compare_marks(election, books[0])
+    if books and books[0].outcome and books[0].final and election.stage == "FINAL":
+        yield from compare_results(books[0], _acknowledged(election), MEANT)
+
+
+def _acknowledged(election: SealedElection) -> list[Ballot]:
+    """Return the ballots that have a majority's receipt."""
+    return [
+        Ballot(file.weight, file.answers)
+        for file in map(BallotFile.read, election.ballots)
+        if len(_signers(file)) >= file.definition.majority
+    ]
+
+
+def _signers(file: BallotFile) -> Collection[int]:
+    return () if file.receipt is None else file.receipt.signers(file.definition)
 
 
 def _compare_marks(election: SealedElection, book: Record) -> Iterator[tuple[str, str]]:
@@ -89,7 +107,7 @@ def _compare(election: SealedElection, book: Record) -> Iterator[tuple[str, str]
     for file in map(BallotFile.read, election.ballots):
         ballot = file.key, file.sealed().cast
         sealed.add(ballot)
-        signers = () if file.receipt is None else file.receipt.signers(file.definition)
+        signers = _signers(file)
         if len(signers) >= file.definition.majority:
             with_receipt.add(ballot)
             if ballot not in on_board:

@@ -6,6 +6,8 @@ election is annulled.
 Rule 3. One at least is held: after the load where the roll has grown faster than it was frozen.
 Rule 4. Every other one has an electorate and is for members only. Some of its codes are replaced
 while their holders vote. Other jurors are marked for paper meanwhile, and an officer casts that.
+Rule 5. Two of three also have cumulative votes and write-ins, once the cluster has data format 9.
+The officer reviews the write-ins, and then tries to confirm until the time for complaints is over.
 What stays is for the checker: everybody's ballot files, and the record whenever it was fetched.
 """
 
@@ -24,11 +26,21 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from chaos.full_records import SealedElection
 from chaos.load.importing import enroll
 from chaos.load.leavers import insist
-from chaos.load.officer import FEE, answer_to
+from chaos.load.officer import (
+    BYLAWS,
+    FEE,
+    MEANT,
+    OPEN_SEATS,
+    SPELLINGS,
+    answer_to,
+    answer_to_open_seats,
+    answers_to_bylaws,
+)
 from chaos.load.paper import PAPER_S, RETURNED
 from chaos.load.rekeying import rekey, write_electorate
 from quorate_client import ActionOutcome, AsyncClient, QuorateError, SealedStage, VoterKey
-from quorate_client.models import CastSealedBallotOutcome, SealedTerms, WrittenElection
+from quorate_client.models import CastSealedBallotOutcome, SealedTerms, Vote, WrittenElection
+from quorate_common.data_format import DataFormat
 from quorate_counting.definition import Definition as Request
 from quorate_operations.chaos.run.waiting import sleep_unless
 from quorate_operations.chaos.run.workload.recorder import RETRY_DELAY_S, Recorder
@@ -45,6 +57,7 @@ from support.sealed.on_nodes import CHAIR, accepted, opened
 JURORS, FIRST_NUMBER = 8, 1_000_001  # the importer's are lower
 GROUP, TRUSTEE = "jurors", "tess"
 TERMS = SealedTerms((TRUSTEE,), min_cast=1, min_class=1, wait_board=0, wait_last=0, complaints=0)
+COMPLAINTS_S = 1  # with write-ins
 OPEN_S = (3.5, 6.0)
 TWO_BALLOTS = 0.25  # how often a juror seals a second one, and sends both
 REKEYED, RACE_S = 0.5, 0.5  # how often a code is replaced, and how long after voting with it began
@@ -77,6 +90,12 @@ class Held:
     papers: int = 0
     is_voting_done: bool = False
     is_paper_done: bool = False
+    is_reviewed: bool = False
+
+    @property
+    def has_write_ins(self) -> bool:
+        """Whether it has the questions of rule 5."""
+        return any(question.write_ins for question in self.definition.questions)
 
     @property
     def is_lively(self) -> bool:
@@ -127,6 +146,7 @@ class SealedHolding:
         self._made = 0
         self._refusal = "no reason was given"  # why the last one could not be defined
         self._with_electorate = rng.randrange(2)  # the odd ones, or the even ones
+        self._has_format_9 = True  # until a node says otherwise
 
     async def keep_holding(self, stopping: asyncio.Event) -> None:
         """Hold elections until it is time to stop; the last one is held to its end."""
@@ -192,12 +212,11 @@ class SealedHolding:
         name, election_id = f"sealed-{self._made:04}", secrets.token_bytes(16)
         keys = derive_keys(secrets.token_bytes(32), election_id)
         ends_us = int((time.time() + stretch * self._rng.uniform(*OPEN_S)) * 1e6)
-        written = WrittenElection(
-            name, Request(name, (CHAIR, FEE), (GROUP,), ends_us=ends_us), TERMS
-        )
         async with self._connect() as client:
             with suppress(QuorateError):  # as a desk does; the client then keeps to that node
-                await client.cluster_status()
+                status = await client.cluster_status()
+                self._has_format_9 = any(node.format >= DataFormat.V9 for node in status.nodes)
+            written = self._write(name, ends_us)
             if len(self.held) % 2 == self._with_electorate and (
                 held := await self._begin_for_members(client, written)
             ):
@@ -224,6 +243,16 @@ class SealedHolding:
                 pass  # it took as long as a call may
             return None
 
+    def _write(self, name: str, ends_us: int) -> WrittenElection:
+        """Return the next election's questions and terms, by rule 5."""
+        questions = (CHAIR, FEE)
+        terms = TERMS
+        lively_count = sum(held.is_lively for held in self.held)
+        if self._has_format_9 and lively_count % 3 != 2:
+            questions += (*BYLAWS, OPEN_SEATS)
+            terms = replace(TERMS, complaints=COMPLAINTS_S)
+        return WrittenElection(name, Request(name, questions, (GROUP,), ends_us=ends_us), terms)
+
     async def _begin_for_members(
         self, client: AsyncClient, written: WrittenElection
     ) -> Held | None:
@@ -234,7 +263,7 @@ class SealedHolding:
         asked = replace(written.definition, codes="election", audience="members", paper_s=PAPER_S)
         with suppress(QuorateError):
             preview = await client.define_sealed(
-                WrittenElection(asked.title, asked, TERMS),
+                replace(written, definition=asked),
                 entries.id,
                 {TRUSTEE: keys.public(TRUSTEE)},
                 voters={(GROUP, 1): JURORS},
@@ -287,6 +316,7 @@ class SealedHolding:
                     await self._fetch(client, held)
                 else:  # refused unless it is tied, or the audit will say so
                     await client.give_casting_vote(definition.title, FEE.id, yes=True)
+                    await self._review(client, held)
                 await client.submit_action_once("outcome" if is_counted else "confirm", about)
             case _ if await _have_left(client, definition):
                 await client.submit_action_once("annul", about | {"reason": "its nodes have gone"})
@@ -295,6 +325,20 @@ class SealedHolding:
             case _:
                 pass
         return False
+
+    async def _review(self, client: AsyncClient, held: Held) -> None:
+        """Review the write-ins, if there are any. The checker sees what came of it."""
+        if not held.has_write_ins or held.is_reviewed:
+            return
+        name = held.definition.title
+        names_by_question: dict[str, dict[str, str]] = {}
+        async for write_in in client.list_write_ins(name):
+            names = names_by_question.setdefault(write_in.question_id, {})
+            if write_in.spelling in MEANT:
+                names[write_in.spelling] = MEANT[write_in.spelling]
+        if names_by_question:
+            outcome = (await client.review_write_ins(name, names_by_question)).outcome
+            held.is_reviewed = outcome in (ActionOutcome.DONE, ActionOutcome.WRITE_INS_REVIEWED)
 
     async def _finish_paper(self, client: AsyncClient, held: Held) -> None:
         if not held.is_paper_done:
@@ -336,7 +380,8 @@ class SealedHolding:
             return False
         held.marks[number] = public
         if self._rng.random() < RETURNED:
-            vote, seed = ([0], [self._rng.randrange(2)]), secrets.token_bytes(SEED_BYTES)
+            vote = ([0], [self._rng.randrange(2)], *self._draw_further_answers(held))
+            seed = secrets.token_bytes(SEED_BYTES)
             ballot = seal_ballot(definition, 1, public, vote, seed).cast
             signature = key.sign(signed_messages.ballot(definition.e, public, ballot))
             file = self._folder / f"{definition.title}-{name}-paper.ballot"
@@ -362,12 +407,20 @@ class SealedHolding:
         """Seal a ballot, and send it until it is refused for good or cast. Return which."""
         file = self._folder / f"{held.definition.title}-{juror.name}-{number}.ballot"
         vote = [[self._rng.randrange(len(CHAIR.choices))], [self._rng.randrange(2)]]
+        vote += self._draw_further_answers(held)
 
         async def seal(client: AsyncClient) -> None:
             election = await client.get_sealed_election(held.definition.title, e=held.definition.e)
             await client.seal_vote(election, vote, file, by=juror)
 
         return await self._send(held, file, seal)
+
+    def _draw_further_answers(self, held: Held) -> Vote:
+        """Return a juror's answers to the questions of rule 5, if the election has them."""
+        if not held.has_write_ins:
+            return []
+        choice = self._rng.randrange(len(SPELLINGS))
+        return [*answers_to_bylaws(choice), answer_to_open_seats(choice)]
 
     async def _send(
         self, held: Held, file: Path, seal: Callable[[AsyncClient], Awaitable[None]] | None = None
