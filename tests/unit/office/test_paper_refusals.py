@@ -232,6 +232,16 @@ def test_unknown_login_or_slip_of_another_election_finds_nobody(make_poll):
     assert refusal_code(marking.scanned, poll, "quorate-slip:00000000:1") == "paper-scan-unknown"
 
 
+@pytest.mark.parametrize("text", ["Nobody Known", "123-456"])
+def test_text_that_is_no_name_and_no_slips_number_is_not_found(make_poll, monkeypatch, text):
+    poll = make_poll()
+    poll.client.list_entries.return_value = []
+    monkeypatch.setattr(marking, "require_electorate", Mock())
+    monkeypatch.setattr(marking, "find_login", Mock(side_effect=NotFound("no such voter")))
+    with pytest.raises(NotFound, match="no such voter"):
+        marking.find(poll, text)
+
+
 def test_mark_with_a_key_of_another_folder_cannot_be_signed_for(make_poll):
     arguments = (make_poll(), bytes(32), 1, b"another key")
     assert refusal_code(marking.key_of, *arguments) == "paper-key-missing"

@@ -9,11 +9,11 @@ from quorate_counting.decision import Context
 from quorate_counting.publishing.rule_wording import describe_rules
 from quorate_counting.publishing.sentences import CountWording
 from quorate_counting.publishing.verdict import verdict
-from quorate_counting.questions import QuestionError
+from quorate_counting.questions import MAX_ELECTION_WRITE_INS, Question, QuestionError
 from quorate_counting.rules import Headcount, Majority, Presence, Quorum, Threshold
 from quorate_proto.signing.codes import derive_card_code, make_code, read_code
 from quorate_proto.signing.encoding import from_json, to_json
-from quorate_record.meetings import EntitledSet, Proxy
+from quorate_record.meetings import EntitledSet, Proxy, VoteDraft
 from support.state.meeting_state import MOTION, TERMS, motion
 
 QUORUM = Quorum(Threshold(1, 2), counts="represented")
@@ -25,6 +25,7 @@ FULL_TERMS = replace(
 DRAFT = replace(motion((1, 2), secret=True, weighted=True), description="a", publish_by_hand=True)
 CHAIR = {"id": "chair", "text": "Who?", "method": "plurality", "choices": ["Ann", "Ben"]}
 WITH_PHOTO = CHAIR | {"details": {"Ann": {"photo": "ab" * 32}}}
+OPEN_SEATS = CHAIR | {"choices": [], "seats": 10, "write_ins": True}
 
 
 @pytest.mark.parametrize("document", [TERMS, FULL_TERMS, motion(), DRAFT, ENTITLED])
@@ -61,6 +62,16 @@ def test_a_meetings_document_round_trips(document):
 def test_an_invalid_document_is_refused_with_its_field(document, changed, error):
     with pytest.raises(ValueError, match=error):
         type(document).read(to_json(from_json(document.written) | changed))
+
+
+def test_vote_with_more_write_ins_than_an_election_may_have_is_refused():
+    fields = from_json(DRAFT.written)
+    open_seats = Question.from_json(OPEN_SEATS)
+    most = MAX_ELECTION_WRITE_INS // open_seats.max_write_ins
+    questions = [replace(open_seats, id=f"q{number}").as_json() for number in range(most + 1)]
+    assert VoteDraft.read(to_json(fields | {"questions": questions[:most]}))
+    with pytest.raises(ValueError, match=f"more than {MAX_ELECTION_WRITE_INS} write-ins"):
+        VoteDraft.read(to_json(fields | {"questions": questions}))
 
 
 def test_a_cards_code_depends_on_its_holder_and_its_number():

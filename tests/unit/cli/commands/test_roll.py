@@ -484,3 +484,9 @@ def test_a_list_whose_numbers_were_once_read_as_names_needs_no_codes_file(termin
     imported(terminal)
     put("Member,First name,Last name\n1001,Ada,Lee\n")
     assert "1 as before" in terminal.ask("roll", "import", "members.csv")[0]
+
+
+def test_decimal_mark_that_is_no_point_or_comma_is_a_usage_error(terminal: Terminal) -> None:
+    put(MEMBERS)
+    assert "must be a point or a comma" in imported(terminal, "--decimal-mark", ";", exit_code=2)
+    assert not voters(terminal)

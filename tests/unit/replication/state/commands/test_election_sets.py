@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from quorate_proto.signing.encoding import from_base64
+from quorate_proto.signing.encoding import from_base64, to_base64
 from quorate_record.election_sets import Part, SetTerms
 from quorate_replication.state.outcome import Outcome
 from support.clubs.registrar import Registrar
@@ -57,6 +57,17 @@ def test_terms_must_be_those_that_the_officer_signed(club):
     command = put_set("congress", TERMS)
     command.act.attachment = replace(TERMS, title="Another").written
     assert club.refuses(command) is Outcome.MALFORMED
+
+
+def test_two_parts_cannot_share_an_electorate(club):
+    shared = replace(TERMS, parts=(COMMON, NORTH._replace(electorate_id=ID)))
+    assert club.refuses(put_set("congress", shared)) is Outcome.MALFORMED
+
+
+def test_electorate_of_a_waiting_part_cannot_be_dropped_alone(club):
+    club.given(put_set("congress", TERMS))
+    dropping = actions.act("drop-electorate", id=to_base64(NORTH_ID))
+    assert club.refuses(dropping) is Outcome.ACT_REFUSED
 
 
 def test_giving_up_keeps_the_announced_parts(club):
