@@ -7,14 +7,16 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
+from quorate_client import ElectionState
 from quorate_office.erasure.stores import StoredPeople
 from quorate_office.mail import Kind, Search, State, packs
-from quorate_office.mail.packing import pack_election
+from quorate_office.mail.packing import BOUNCE_WINDOW_S, PACK_AFTER_S, pack_election, pack_old_mail
 from quorate_office.mail.planning import failed_addresses, reconcile
 from quorate_office.mail.queue import DAY_S, MailQueue
 from quorate_office.nomination_records import MAIL_PREFIX
 from quorate_office.roll.credentials import FIRST_NUMBER, CodeList, Letter
 from quorate_office.store import salvage
+from quorate_proto.v1.election_pb2 import Election
 
 NOON = datetime(2027, 3, 1, 12, tzinfo=UTC).timestamp()
 HOUR_S = 3600
@@ -271,3 +273,25 @@ def test_repair_keeps_packed_mail(office, monkeypatch):
     salvage.salvage(office.folder)
     assert office.record(batch) == record
     assert list(salvage.losses(office.folder).values()) == [[]]
+
+
+@pytest.mark.parametrize(
+    ("state", "ended_ago_s", "sent_ago_s", "is_packed"),
+    [
+        (ElectionState.PUBLISHED, PACK_AFTER_S + HOUR_S, BOUNCE_WINDOW_S + HOUR_S, True),
+        (ElectionState.OPEN, PACK_AFTER_S + HOUR_S, BOUNCE_WINDOW_S + HOUR_S, False),
+        (ElectionState.PUBLISHED, PACK_AFTER_S - HOUR_S, BOUNCE_WINDOW_S + HOUR_S, False),
+        (ElectionState.PUBLISHED, PACK_AFTER_S + HOUR_S, BOUNCE_WINDOW_S - HOUR_S, False),
+    ],
+    ids=["old", "still open", "ended lately", "may still bounce"],
+)
+def test_desk_packs_only_old_mail_of_an_election_that_is_long_over(
+    office, state, ended_ago_s, sent_ago_s, is_packed
+):
+    now = int(time.time())
+    office.send(at=now - sent_ago_s)
+    client = Mock()
+    end_time = {"seconds": now - ended_ago_s}
+    client.get_election.return_value = Election(name="board", state=state, end_time=end_time)
+    pack_old_mail(client, office.folder, UTC)
+    assert bool(office.rows("mail_packs")) == is_packed

@@ -4,10 +4,13 @@ from dataclasses import replace
 
 import pytest
 
-from quorate_proto.signing.encoding import from_base64, to_base64
+from quorate_proto.signing.encoding import digest, from_base64, to_base64
 from quorate_record.election_sets import Part, SetTerms
+from quorate_replication.state import limits
+from quorate_replication.state.election_sets import ElectionSet
 from quorate_replication.state.outcome import Outcome
 from support.clubs.registrar import Registrar
+from support.sealed import SealedElection
 from support.state import actions
 from support.state.electorate_state import ID, Club, announcing, entry
 from support.state.set_state import give_up, put_set
@@ -85,3 +88,39 @@ def test_giving_up_before_the_first_part_frees_the_name(club):
     club.given(give_up("congress", TERMS))
     assert not club.state.has_name("congress")
     assert list(club.state.electorates) == []
+
+
+def test_terms_that_cannot_be_read_are_malformed(club):
+    unreadable = b"{}"
+    command = actions.act("set", name="congress", terms=to_base64(digest(unreadable)))
+    command.act.attachment = unreadable
+    assert club.refuses(command) is Outcome.MALFORMED
+    assert club.do(put_set("congress", TERMS)) is Outcome.ACCEPTED
+
+
+def test_set_beyond_the_limit_is_refused(club, monkeypatch):
+    monkeypatch.setattr(limits, "MAX_SETS", 0)
+    assert club.refuses(put_set("congress", TERMS)) is Outcome.TOO_MANY_ELECTIONS
+    monkeypatch.setattr(limits, "MAX_SETS", 1)
+    assert club.do(put_set("congress", TERMS)) is Outcome.ACCEPTED
+
+
+def test_draft_cannot_take_the_name_of_a_set(club):
+    club.given(put_set("congress", TERMS))
+    assert club.refuses(actions.draft(DEFINITION, "congress")) is Outcome.NAME_TAKEN
+    assert club.do(actions.draft(DEFINITION, "council")) is Outcome.ACCEPTED
+
+
+def test_secret_ballot_cannot_take_the_name_of_a_set():
+    election = SealedElection({"ada": 1, "bob": 1}, trustees=1)
+    election.enroll()
+    election.freeze()
+    election.define()
+    election.accept()
+    namesake = ElectionSet(election.definition.title, TERMS)
+    election.state.sets.add(namesake)
+    signed_hash = to_base64(election.definition.e)
+    command = election.act("announce", election.announcement(), election=signed_hash)
+    assert election.do(command, at_us=election.now_us) is Outcome.NAME_TAKEN
+    election.state.sets.remove(namesake)
+    election.announce()

@@ -6,10 +6,12 @@ import pytest
 
 from quorate_common.data_format import DataFormat
 from quorate_counting import Question
+from quorate_record.meetings import VoteDraft
 from quorate_replication.state.ballot_box import VoteError, read_vote
 from quorate_replication.state.commands.officers import needs_newer_format
 from quorate_replication.state.outcome import Outcome
 from support.state.actions import FEE, act, define, draft, result_in, vote
+from support.state.meeting_state import Hall
 from support.state.state_commands import Machine
 
 from .test_decisions import counted, holding
@@ -111,3 +113,13 @@ def test_only_a_paper_can_be_spoilt_beside_a_written_name():
     assert read_vote([CHAIR, FEE], b'[["Zoe"],0]', on_paper=True) == (b"\xffZoe", b"\xff\xff")
     with pytest.raises(VoteError, match="question 2"):
         read_vote([CHAIR, FEE], b'[["Zoe"],0]')
+
+
+def test_meetings_vote_with_a_question_of_version_5_needs_format_9():
+    question = Question("q", "?", (), "plurality", write_ins=True)
+    vote_draft = VoteDraft("Chair", (question,), secret=False, excluded=())
+    hall = Hall(members=3)
+    action = hall.put_vote("chair", vote_draft).act
+
+    assert needs_newer_format(hall.state, action, DataFormat.V8)
+    assert not needs_newer_format(hall.state, action, DataFormat.V9)
