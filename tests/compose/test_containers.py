@@ -57,7 +57,8 @@ def test_the_manuals_settings_drop_what_podman_and_some_kernels_refuse(new_proje
         project.environment["QUORATE_CPUS"] = "0"
         project.up()
 
-        assert "cpus" not in project.compose("config").stdout
+        cpu_limits = re.findall(r'cpus: "?([\d.]+)', project.compose("config").stdout)
+        assert {float(limit) for limit in cpu_limits} <= {0}  # some versions leave a 0 out
         assert project.inspect("n1")["HostConfig"]["NanoCpus"] == 0
         assert "masquerade" not in docker("network", "inspect", project.network)
 
