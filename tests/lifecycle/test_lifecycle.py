@@ -9,7 +9,7 @@ import pytest
 from lifecycle import bylaws, model
 from lifecycle.machine import explore
 from lifecycle.mutations import MUTATIONS, mutated
-from lifecycle.script import ELECTORATES, OFFLINE_VOTES, Step, found
+from lifecycle.script import BYLAWS, ELECTORATES, OFFLINE_VOTES, Step, found
 from lifecycle.story import play
 
 pytestmark = pytest.mark.long
@@ -260,12 +260,19 @@ def test_a_kept_story_fails_without_its_fix_and_passes_with_it(mutation):
             Step("call_meeting", seed=2926, mishap="none"),
             Step("new_code", seed=96404),
         ],
+        [
+            found(seed=43637, setting=BYLAWS + ELECTORATES),
+            Step("announce", seed=25019),
+            Step("two_officers", seed=92425),
+            Step("count", seed=36302),
+        ],
     ],
     ids=[
         "a-repeated-removal-finishes-a-killed-one",
         "a-returning-member-keeps-their-language",
         "a-member-is-removed-just-after-a-new-code",
         "a-second-click-mails-a-new-code-once",
+        "two-officers-at-once-replace-a-code-once",
     ],
 )
 def test_a_kept_story_passes(steps):

@@ -106,7 +106,12 @@ def _change_members(world, choose, *, may_remove):
         del outcomes[0]
     for errand, refusal in outcomes:
         assert not refusal, f"one officer is refused because of the other: {refusal}"
+        rekeyed = [(occasion, occasion.rekeyed) for occasion in club.occasions]
         errand.note()
+        if errand is second and member is other and first_kind == second_kind == "new code":
+            # Both may have seen the same code. The second replacement then counts as a repeat.
+            for occasion, count in rekeyed:
+                occasion.rekeyed = count
 
 
 def _errand(world, choose, kind, person, people):
