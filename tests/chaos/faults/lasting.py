@@ -5,10 +5,12 @@ the end. `stage.faulty` has the nodes.
 """
 
 import asyncio
+import time
 from collections.abc import AsyncGenerator, Callable, Mapping
 from contextlib import AbstractAsyncContextManager, AsyncExitStack, asynccontextmanager
 
 from chaos.stage import Stage
+from quorate_common.watchdog import STUCK_TICKS, TICK_S
 from quorate_operations.chaos.run.cluster import disks, namespace
 from quorate_operations.chaos.run.cluster.network import links_between
 from quorate_operations.chaos.run.tools import ToolError
@@ -79,11 +81,17 @@ async def silent_port(stage: Stage) -> AsyncGenerator[None]:
 
 @asynccontextmanager
 async def stalled_disk(stage: Stage) -> AsyncGenerator[None]:
-    """Let their disks take no write. Their processes and their network are well."""
+    """Let their disks take no write. After a long stall, restart them as a supervisor does."""
+    began = time.monotonic()
     async with AsyncExitStack() as stack:
         for name in stage.faulty:
             await stack.enter_async_context(_frozen(stage.disks[name]))
         yield
+
+    # The watchdog may have ended them. That exit shows only a while after the disk has thawed.
+    if time.monotonic() - began > (STUCK_TICKS - 1) * TICK_S:
+        await stage.for_each(stage.kill, stage.faulty)
+        await stage.for_each(stage.start, stage.faulty)
 
 
 @asynccontextmanager
