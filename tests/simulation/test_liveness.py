@@ -15,13 +15,15 @@ from simulation.rpc import ask
 
 pytestmark = pytest.mark.long
 EXTENDED = pytest.mark.extended
+FORMER_LEADER = (1640117031, 5)
+"""A leader steps down and cannot win again, while its followers have long backoffs."""
 FURTHER_SEEDS = [
     pytest.param(seed, 3 if seed % 2 else 5, marks=EXTENDED)
     for seed in (*range(4, 20), *range(21, 41), 42)  # seed 20 leaves no majority to judge
 ]
 
 
-@pytest.mark.parametrize(("seed", "nodes"), [(1, 3), (2, 5), (3, 3), *FURTHER_SEEDS])
+@pytest.mark.parametrize(("seed", "nodes"), [(1, 3), (2, 5), (3, 3), FORMER_LEADER, *FURTHER_SEEDS])
 def test_a_healthy_majority_serves_while_faults_stay(seed, nodes):
     verdict = run_liveness_seed(seed, nodes)
     assert verdict.violations == [], f"make simulate LIVENESS=1 SEED={seed} NODES={nodes}"

@@ -265,6 +265,10 @@ class LeaderElection:
             return
         if peer == raft.leader:  # it has stepped down, or started again
             self._end_lease()
+            # A backoff waits for a slow leader, and this one is gone. It may be unable to win,
+            # while this member has the only log that can.
+            soon = raft.now() + raft.next_timeout() + self._timeouts.disk_allowance_s
+            self._set_deadline(min(self.deadline, soon))
         last_entry = raft.log[-1]
         # Raft compares logs by their last terms, and then by their lengths (section 5.4.1).
         up_to_date = (message.last_term, message.last_index) >= (last_entry.term, last_entry.index)
