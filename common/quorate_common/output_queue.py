@@ -7,6 +7,8 @@ Rule 1: printing and logging never block, and never raise OSError.
 Rule 2: lines that do not fit or cannot be written are dropped. Their number is logged as soon as
 the stream takes lines again.
 Rule 3: a process that ends waits at most `DRAIN_TIMEOUT_S` for its last lines.
+Rule 4: after `exit_at_once`, what other threads print is dropped. Supervisors take a process's last
+line for the reason of its exit.
 """
 
 import io
@@ -31,6 +33,8 @@ MAX_QUEUED_WRITES = 4096
 DRAIN_TIMEOUT_S = 2.0
 BATCH_PAUSE_S = 0.01
 """The pause after a write. A busy server's lines then share a wake-up and a system call."""
+
+_exiting_threads: set[int] = set()
 
 
 def _pause() -> None:
@@ -65,6 +69,8 @@ class _QueuedStream(io.RawIOBase):
 
     def write(self, data: "ReadableBuffer") -> int:
         content = bytes(data)
+        if _exiting_threads and threading.get_ident() not in _exiting_threads:
+            return len(content)  # rule 4
         if self._queue.qsize() < MAX_QUEUED_WRITES:
             self._queue.put(content)
         else:
@@ -162,6 +168,7 @@ def drain() -> None:
 
 def exit_at_once(status: int, report: Callable[[], None]) -> NoReturn:
     """End the process from any thread, after `report` has logged why, or has failed to."""
+    _exiting_threads.add(threading.get_ident())
     try:
         report()
         drain()

@@ -64,3 +64,23 @@ def test_a_process_exits_although_it_cannot_say_why(ending):
             [sys.executable, "-c", program], stderr=stream, timeout=60, check=False
         )
     assert ended.returncode == 74
+
+
+def test_the_reason_for_an_exit_stays_the_last_line_while_other_threads_log():
+    program = (
+        "import logging, threading\n"
+        "from quorate_common.output_queue import exit_at_once, queue_output\n"
+        "def report():\n"
+        "    logging.critical('the reason')\n"
+        "    other = threading.Thread(target=logging.error, args=['still starting'])\n"
+        "    other.start()\n"
+        "    other.join()\n"
+        "with queue_output():\n"
+        "    logging.error('starting')\n"
+        "    exit_at_once(6, report)\n"
+    )
+    ended = subprocess.run(
+        [sys.executable, "-c", program], capture_output=True, text=True, timeout=60, check=False
+    )
+    assert ended.returncode == 6
+    assert ended.stderr.splitlines() == ["ERROR:root:starting", "CRITICAL:root:the reason"]
