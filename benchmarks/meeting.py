@@ -39,11 +39,12 @@ from quorate_client import QuorateError, event_loop
 from quorate_office.meetings import votes
 from quorate_operations.cluster_folder import DESK_LINK
 from quorate_operations.demo.checker import NodeAnswer, VoterOutcomes
-from quorate_operations.demo.common import Demo, Ledger, find_leader, free_ports
+from quorate_operations.demo.common import Demo, Ledger, find_leader
 from quorate_operations.demo.hall import ARRIVALS_AT_ONCE, MEETING, Certificate, Hall, open_hall
 from quorate_operations.demo.http_client import Server
 from quorate_operations.demo.meeting import meeting_problems
 from quorate_operations.demo.phone import Phone
+from quorate_operations.processes.ports import free_ports
 from quorate_operations.processes.process_table import Desk, running_nodes
 from quorate_operations.processes.spawn import ChildProcess, start_process
 from quorate_operations.processes.tasks import running

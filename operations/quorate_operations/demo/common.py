@@ -1,15 +1,14 @@
-"""Parts that the demos share: free ports, the display, the ledger, and killing the leader."""
+"""Parts that the demos share: the plan, the display, the ledger, and killing the leader."""
 
 import asyncio
-import random
-import socket
 from collections import Counter
 from collections.abc import Callable, Coroutine, Sequence
-from contextlib import AbstractContextManager, ExitStack
+from contextlib import AbstractContextManager
 from pathlib import Path
 from typing import Protocol
 
-from quorate_client import AsyncClient, LocalError, Profile, QuorateError
+from quorate_client import AsyncClient, Profile, QuorateError
+from quorate_operations.processes.ports import free_ports
 from quorate_operations.processes.tasks import wait_all, wait_first
 from quorate_operations.provision import NodePlan, Plan, provision
 from quorate_operations.supervisor.events import Died, Event, Started
@@ -17,11 +16,6 @@ from quorate_operations.supervisor.leader import POLL_S, leader_of, wait_until_r
 from quorate_operations.supervisor.run import Supervisor
 
 HOST = "127.0.0.1"
-# Below the ephemeral range, so that no outgoing connection takes a port before it is used.
-FIRST_PORT = 20_000
-LAST_PORT = 32_000
-_TRIES = 1000
-
 NODES = 3
 ELECTION = "demo"
 READY_WITHIN_S = 60.0
@@ -38,23 +32,6 @@ def plan_on_free_ports(nodes: int) -> Plan:
         lab=False,
         voters_create=True,
     )
-
-
-def free_ports(count: int) -> list[int]:
-    """Find `count` different ports that can be bound now. Raises LocalError if it cannot."""
-    ports: list[int] = []
-    with ExitStack() as listeners:
-        for _ in range(_TRIES):
-            if len(ports) == count:
-                return ports
-            port = random.randrange(FIRST_PORT, LAST_PORT)  # noqa: S311  no secret
-            listener = listeners.enter_context(socket.socket())
-            try:
-                listener.bind((HOST, port))
-            except OSError:
-                continue
-            ports.append(port)
-    raise LocalError(f"no {count} free ports in {FIRST_PORT}..{LAST_PORT}")
 
 
 class Display(Protocol):

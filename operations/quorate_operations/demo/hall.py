@@ -26,9 +26,10 @@ from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.csv_import import ListOptions, read_member_list
 from quorate_office.roll.plan import compare
 from quorate_operations.cluster_folder import PROFILE, WEB_SETTINGS, to_toml
-from quorate_operations.demo.common import HOST, READY_WITHIN_S, Ledger, free_ports
+from quorate_operations.demo.common import HOST, READY_WITHIN_S, Ledger
 from quorate_operations.demo.http_client import Server, browser_context
 from quorate_operations.demo.phone import COUNTED, RETRY_S, Cast, Phone
+from quorate_operations.processes.ports import free_ports
 from quorate_operations.processes.process_table import WebServer
 from quorate_operations.processes.spawn import ChildProcess, start_process
 from quorate_operations.processes.tasks import running, wait_all

@@ -37,6 +37,7 @@ MIN_POLL_S = 0.02
 MAX_POLL_S = 0.5
 LAST_LINES = 15  # how much of each node's log a failure report shows
 
+# Above the ports that a demo or a chaos run picks for itself, and those of the kept clusters.
 _FIRST_PORT = 20000
 _PORTS_PER_RANGE = 1500
 _WORKER_RANGES = 7

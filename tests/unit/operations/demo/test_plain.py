@@ -14,7 +14,10 @@ from quorate_operations.demo.checker import (
     document,
     problems,
 )
-from quorate_operations.demo.common import Ledger, free_ports, plan_on_free_ports
+from quorate_operations.demo.common import Ledger, plan_on_free_ports
+from quorate_operations.processes.ports import PORTS, free_ports
+from release.user import KEPT_PORT
+from support.nodes import cluster
 
 REPORTED = VoterOutcomes(acknowledged={"a": 2, "b": 1}, rejected={}, not_cast={}, unknown=0)
 GOOD = NodeAnswer({"a": 2, "b": 1, "c": 0}, applied_index=9, digest=b"\x01")
@@ -119,3 +122,7 @@ async def test_the_ledger_wakes_waiters_at_their_count() -> None:
 def test_free_ports_are_different() -> None:
     assert len(set(free_ports(30))) == 30
     assert len(plan_on_free_ports(3).nodes) == 3
+
+
+def test_a_demo_takes_no_port_that_another_test_may_have_been_given():
+    assert max(PORTS) < KEPT_PORT < cluster.free_ports(1)

@@ -16,10 +16,10 @@ from pathlib import Path
 from typing import Any
 
 from quorate_client import LocalError, Node
-from quorate_operations.chaos.run.cluster.ports import free_ports
 from quorate_operations.chaos.run.cluster.relays import HOST
 from quorate_operations.chaos.run.tools import ToolError, run_cancellable, run_tool
 from quorate_operations.compose import override
+from quorate_operations.processes.ports import free_ports
 
 BUILT_IMAGE = "quorate-chaos:local"
 INIT_SERVICE = "init"

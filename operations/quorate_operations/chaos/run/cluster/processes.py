@@ -17,10 +17,10 @@ from quorate_operations.chaos.run.cluster import clocks, disks
 from quorate_operations.chaos.run.cluster.base import Cluster
 from quorate_operations.chaos.run.cluster.network import Network
 from quorate_operations.chaos.run.cluster.node_process import NodeProcess
-from quorate_operations.chaos.run.cluster.ports import free_ports
 from quorate_operations.chaos.run.cluster.relays import HOST
 from quorate_operations.chaos.run.waiting import finish
 from quorate_operations.cluster_folder import SETTINGS, read_node_settings, to_toml
+from quorate_operations.processes.ports import free_ports
 from quorate_operations.processes.process_table import node_command
 from quorate_operations.provision import NodePlan, Plan, provision
 from quorate_operations.provision.plan import PEER_HOSTS

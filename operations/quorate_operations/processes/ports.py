@@ -6,7 +6,8 @@ import socket
 from quorate_client import LocalError
 
 # Below the ephemeral range, so that no outgoing connection takes the port of a node that is down.
-PORTS = range(20_000, 32_000)
+# Browsers refuse port 10080.
+PORTS = range(10_100, 19_400)
 
 
 def free_ports(count: int) -> list[int]:
