@@ -11,7 +11,7 @@ import enum
 
 
 class DataFormat(enum.IntEnum):
-    """The formats, oldest first. Use the names `V1` to `V9`; the others are released aliases."""
+    """The formats, oldest first. Use the names `V1` to `V10`; the others are released aliases."""
 
     INITIAL = V1 = 1
     QUOTAS = V2 = 2
@@ -50,6 +50,8 @@ class DataFormat(enum.IntEnum):
     Named voters, roll calls outside meetings, and closing when all have voted.
     Its snapshots have version 9.
     """
+    V10 = 10
+    """The format of version 0.8. Its snapshots have version 10."""
 
 
 LATEST_FORMAT = int(max(DataFormat))
@@ -76,6 +78,10 @@ NEEDS_FORMAT_9 = (
     "this needs data format 9, which the cluster enables once every node runs version 0.7 or "
     "newer and none holds the upgrade; finish the upgrade and try again"
 )
+NEEDS_FORMAT_10 = (
+    "this needs data format 10, which the cluster enables once every node runs version 0.8 or "
+    "newer and none holds the upgrade; finish the upgrade and try again"
+)
 ELECTS_PEOPLE_NEEDS_FORMAT_9 = (
     'to say whether winners are "elected" or "chosen" needs data format 9, which the cluster '
     "enables once every node runs version 0.7 or newer and none holds the upgrade; finish the "
@@ -94,6 +100,8 @@ STORE_NEEDS_FORMAT_6 = (
 
 def upgrade_advice(needed: int) -> str:
     """Return why a cluster that has not enabled this format refuses an action."""
+    if needed >= DataFormat.V10:
+        return NEEDS_FORMAT_10
     if needed >= DataFormat.V9:
         return NEEDS_FORMAT_9
     if needed >= DataFormat.V8:

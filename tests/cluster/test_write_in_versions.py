@@ -105,7 +105,7 @@ def test_election_keeps_the_rules_of_the_format_in_which_it_was_announced(cluste
         vote_and_open(client, officer, "usual", voters, ["Zoe"])
 
         officer.type("upgrade", "release", str(cluster.folder))
-        eventually(lambda: cluster.status("n1").format == DataFormat.V9, "format 9 is enabled")
+        eventually(lambda: cluster.status("n1").format >= DataFormat.V9, "format 9 is enabled")
         assert review(client, officer, "usual") == (5, 0)
 
         officer.type(*announce_newer)

@@ -143,7 +143,7 @@ def is_time(time_us: int) -> bool:
     return EARLIEST_US <= time_us <= LATEST_US
 
 
-SNAPSHOT_VERSION = 9
+SNAPSHOT_VERSION = 10
 """The newest version of snapshots that this code reads and writes."""
 PARTICIPANTS_PER_RECORD = 1000
 """Voters, or similar small entries, in one snapshot record."""

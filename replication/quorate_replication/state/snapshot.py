@@ -741,6 +741,8 @@ def _version_for(config: ClusterConfig | None) -> int:
         return 7
     if config.format < DataFormat.V9:
         return 8
+    if config.format < DataFormat.V10:
+        return 9
     return SNAPSHOT_VERSION
 
 

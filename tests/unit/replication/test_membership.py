@@ -106,7 +106,7 @@ def test_an_invalid_configuration_is_refused(wrong: ClusterConfig) -> None:
 def test_the_limits_and_the_formats_are_the_same_everywhere() -> None:
     assert limits.MAX_MEMBERS == MAX_MEMBERS
     assert limits.MAX_NAME_BYTES == MAX_NAME_BYTES
-    assert LATEST_FORMAT == 9
+    assert LATEST_FORMAT == 10
 
 
 @pytest.mark.parametrize("step", [-1, 0, 2])

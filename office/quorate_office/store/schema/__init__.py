@@ -88,5 +88,6 @@ MIGRATIONS: tuple[Callable[[sqlite3.Connection, Path], None], ...] = (
     _add_missing_tables,  # sets of members, and automatic mail
     _add_missing_tables,  # nominations
     _add_missing_tables,  # packed mail
+    _add_missing_tables,  # the tables of version 0.8
 )
 """The migration at index N leads from version N to N + 1. It gets the officer's folder."""
