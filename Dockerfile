@@ -1,9 +1,9 @@
 # Quorate's image: the commands `quorate`, `quorate-node`, `quorate-web`, `caddy` and `rclone`,
 # without build tools.
 #
-# BASE_IMAGE   A Debian-like image with Python 3.11 or newer. The default pins only the version; pin
-#              the digest as well with BASE_IMAGE=python:...@sha256:...
-#              If it lacks rclone or ssh-keyscan, which off-site backups need, apt installs them.
+# BASE_IMAGE   A Debian-like image with Python 3.11 or newer. The default follows Python's patch
+#              releases. apt brings its packages up to date, and installs the time zones, and rclone
+#              and ssh-keyscan for off-site backups.
 # BUILD_IMAGE  The image in which the packages are installed. Only they reach the final image. It is
 #              BASE_IMAGE plus what you need to reach a package index (your CA, a pip.conf). Both
 #              images must have the same Python at the same path.
@@ -11,7 +11,7 @@
 #              BASE_IMAGE of your own it defaults to that, so that the build pulls nothing else.
 #
 # This file works with BuildKit and with the legacy builder, where each step is slow.
-ARG DEFAULT_BASE_IMAGE=python:3.11.13-slim-bookworm
+ARG DEFAULT_BASE_IMAGE=python:3.11-slim-bookworm
 ARG DEFAULT_CADDY_IMAGE=caddy:2.11
 ARG BASE_IMAGE
 ARG BUILD_IMAGE
@@ -50,12 +50,15 @@ RUN cd /build/source && ../pip/bin/hatchling build -t wheel -d /build/dist \
 # because a new volume inherits their owner.
 FROM ${BASE_IMAGE:-${DEFAULT_BASE_IMAGE}} AS base
 ARG BASE_IMAGE
-# Only a BASE_IMAGE of your own may go without rclone, since its machine may reach no mirror. `init`
-# then refuses an off-site target.
-RUN { command -v rclone && command -v ssh-keyscan; } >/dev/null \
- || { apt-get -qq update && apt-get -qq install --no-install-recommends \
-        rclone openssh-client ca-certificates; } \
- || { echo 'rclone cannot be installed, and off-site backups need it' >&2 && [ -n "$BASE_IMAGE" ]; }
+# `make refresh` sets this date. A new one keeps Docker from reusing the next step's cached result.
+ARG REFRESHED=2027-01-05
+# Only a BASE_IMAGE of your own may stay as it is, since its machine may reach no mirror. If it lacks
+# rclone, `init` then refuses an off-site target.
+RUN export DEBIAN_FRONTEND=noninteractive \
+ && apt-get -qq update --error-on=any \
+ && apt-get -qq upgrade \
+ && apt-get -qq install --no-install-recommends tzdata rclone openssh-client ca-certificates \
+ || { echo 'apt cannot install security fixes, time zones and rclone' >&2 && [ -n "$BASE_IMAGE" ]; }
 RUN stdlib=$(python3 -c 'import sysconfig; print(sysconfig.get_path("stdlib"))') \
  && rm -rf "$stdlib"/ensurepip "$stdlib"/idlelib "$stdlib"/lib2to3 "$stdlib"/tkinter \
         "$stdlib"/turtledemo "$stdlib"/test "$stdlib"/config-* "$stdlib"/site-packages/* \

@@ -1,4 +1,4 @@
-.PHONY: start server supported-system bench deb demo live docs reference screenshots animation pictures test test-all test-long simulate chaos lifecycle soak coverage commands venv dev clean help
+.PHONY: start server supported-system bench deb demo live docs reference screenshots animation pictures test test-all test-long simulate chaos lifecycle soak coverage refresh advisories commands venv dev clean help
 
 help:  ## say what can be made
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 18
@@ -171,6 +171,15 @@ animation: .venv/ready  ## record `quorate demo --live` for the README, in docs/
 docs: reference  ## build the manual as a site with search, in site/; view it with `.venv/bin/zensical serve`
 	@.venv/bin/python -m pip install -q --group docs
 	@.venv/bin/zensical build --clean --strict
+
+refresh:  ## before a release: lock the newest libraries, and renew the image's base; needs Docker
+	@scripts/lock
+	@sed -i "s/^ARG REFRESHED=.*/ARG REFRESHED=$$(date -u +%F)/" Dockerfile
+	@sed -n 's/^ARG DEFAULT_[A-Z]*_IMAGE=//p' Dockerfile | xargs -n 1 docker pull
+
+advisories: .venv/ready  ## check the locks against published security advisories
+	@.venv/bin/python -m pip install -q --group advisories
+	@.venv/bin/pip-audit --strict --disable-pip --require-hashes -r requirements.lock -r requirements-build.lock
 
 .venv/tests-ready: .venv/ready
 	@UV_SYSTEM_CERTS=1 .venv/bin/uv pip install -q --python .venv/bin/python --group test || \

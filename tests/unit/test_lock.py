@@ -1,7 +1,11 @@
 """The locks that the image is built from: `scripts/lock` makes them of pyproject.toml."""
 
+import os
 import re
+import shutil
+import subprocess
 import tomllib
+from datetime import date
 from pathlib import Path
 from typing import Any
 
@@ -70,3 +74,45 @@ def test_the_guides_install_the_locked_versions():
     pinned = ("--force-reinstall wheels/*.whl", "--requirement requirements.lock", "--no-deps")
     assert lines
     assert [line for line in lines if not any(way in line for way in pinned)] == []
+
+
+def test_no_pillow_with_known_faults_in_reading_photos_is_allowed():
+    requirements = map(Requirement, PROJECT["project"]["dependencies"])
+    [pillow] = (requirement for requirement in requirements if requirement.name == "pillow")
+    assert not pillow.specifier.contains("13.0.0")
+
+
+def test_the_images_base_follows_pythons_patches_and_gets_debians_fixes_and_time_zones():
+    dockerfile = (ROOT / "Dockerfile").read_text()
+    assert re.search(r"^ARG DEFAULT_BASE_IMAGE=python:3\.\d+-", dockerfile, re.MULTILINE)
+    _, _, after_date = dockerfile.partition("\nARG REFRESHED=")
+    assert re.search(r"apt-get -qq upgrade.*\n.*apt-get -qq install .* tzdata ", after_date)
+
+
+def test_make_refresh_renews_the_locks_and_the_base(tmp_path):
+    shutil.copy(ROOT / "Makefile", tmp_path)
+    dockerfile = tmp_path / "Dockerfile"
+    current = (ROOT / "Dockerfile").read_text()
+    dockerfile.write_text(re.sub("REFRESHED=.*", "REFRESHED=2001-01-01", current))
+    scripts = tmp_path / "scripts"
+    scripts.mkdir()
+    for name in ("lock", "docker"):  # the real ones ask registries
+        (scripts / name).write_text(f'#!/bin/sh\necho {name} "$@"\n')
+        (scripts / name).chmod(0o755)
+
+    environment = {"PATH": f"{scripts}:{os.environ['PATH']}"}
+    calls = subprocess.check_output(["make", "refresh"], cwd=tmp_path, env=environment, text=True)
+
+    images = re.findall(r"^ARG DEFAULT_\w+_IMAGE=(.+)", current, re.MULTILINE)
+    assert calls.splitlines() == ["lock", *(f"docker pull {image}" for image in images)]
+    [refreshed] = re.findall("REFRESHED=(.*)", dockerfile.read_text())
+    assert date.fromisoformat(refreshed).year > 2001
+    assert "`make refresh`" in (ROOT / "CONTRIBUTING.md").read_text().partition("## Releasing")[2]
+
+
+def test_both_locks_are_checked_against_advisories_each_week():
+    workflow = (ROOT / ".github/workflows/advisories.yml").read_text()
+    assert re.search(r'cron: "\d+ \d+ \* \* \d"', workflow)
+    assert "run: make advisories" in workflow
+    [audit] = re.findall(r"bin/pip-audit .*", (ROOT / "Makefile").read_text())
+    assert re.findall(r"-r (\S+)", audit) == LOCKS
