@@ -1,6 +1,7 @@
 """`key_holder = "officer"` on real nodes: two commands, each interrupted after every step."""
 
 import json
+import shutil
 from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -139,6 +140,63 @@ def test_every_acknowledged_ballot_is_counted_though_each_step_is_interrupted(
     report, _ = audit(archive.read(record), e=e)
     assert (report.findings, second_reader.wrong(record)) == ([], "")
     assert any("ended the voting early" in note for note in report.notes)
+
+
+def test_the_offered_copy_of_a_key_without_a_passphrase_is_encrypted_and_opens(
+    club, client, officer
+):
+    announce = ("election", "announce", write("clerk"), "--yes")
+    assert "--backup FILE" in officer.type(*announce)
+    saved = officer.ask(*announce, "--backup", "clerk.key")
+    assert keystore.KeyFile.read(Path("clerk.key").read_bytes()).has_passphrase()
+    set_peers(client, "clerk", SealedStage.OPEN)
+    for file in seal(client, "clerk", list(club[1].values())[:3]):
+        assert client.cast_sealed(file).is_cast
+    client.close_election("clerk")
+
+    Path(saved["key"]).unlink()
+    Path("words").write_text(saved["passphrase"])
+    from_copy = ("--key", "clerk.key", "--words-from", "words")
+    assert "checked and published" in officer.type("election", "open", "clerk", "--yes", *from_copy)
+
+
+def test_an_export_is_private_and_replaces_only_a_file_of_its_own_kind(club, client, officer):
+    key = officer.ask("election", "announce", write("scribe"), "--yes", "--sheet", "sheet")["key"]
+    set_peers(client, "scribe", SealedStage.OPEN)
+    ballots = seal(client, "scribe", list(club[1].values()))
+    for file in ballots:
+        assert client.cast_sealed(file).is_cast
+    client.close_election("scribe")
+    officer.type("election", "open", "scribe", "--yes")
+    officer.type("roll", "export", "roll.csv")
+    result = ("election", "result", "scribe", "--format")
+    commands_by_kind = {
+        "result": [(*result, form, "--output") for form in ("table", "json", "csv", "html")],
+        "ballots": [(*result, form, "--output") for form in ("blt", "abif")],
+        "certificate": [("election", "certificate", "scribe", "--output")],
+        "record": [("record", "fetch", "scribe", "--output")],
+        "page": [("page", "trustee", "--save")],
+    }
+    kinds = dict.fromkeys(map(Path, (key, "sheet", "roll.csv", "office/board.toml", ballots[0])))
+    for kind, commands in commands_by_kind.items():
+        for command in commands:
+            file = Path(f"export-{len(kinds)}")
+            officer.type(*command, str(file))
+            assert file.stat().st_mode & 0o777 == 0o600, command
+            kinds[file] = kind
+    assert Path("roll.csv").stat().st_mode & 0o777 == 0o600
+
+    for kind, [command, *_] in commands_by_kind.items():
+        for file, kind_of_file in kinds.items():
+            if kind == kind_of_file:
+                copy = Path(shutil.copy(file, "copy"))
+                copy.chmod(0o644)
+                officer.type(*command, "copy")
+                assert copy.stat().st_mode & 0o777 == 0o600
+            else:
+                before = file.read_bytes()
+                assert "already exists" in officer.type(*command, str(file), exit_code=6)
+                assert file.read_bytes() == before
 
 
 def test_a_copy_of_the_key_opens_on_another_machine(club, client, officer, monkeypatch):

@@ -141,7 +141,11 @@ def test_a_meeting_with_proxies_and_a_late_arrival_ends_in_its_minutes(run):
     }
 
     run("roll add 'Newly Joined' --group members --codes letters.csv")
+    run("meeting minutes agm --json --output minutes.html")
+    run("meeting minutes agm --output minutes.html")  # minutes replace minutes, in either form
     run("meeting minutes agm --output minutes.html")
+    assert Path("minutes.html").stat().st_mode & 0o777 == 0o600
+    assert main(["meeting", "minutes", "agm", "--output", "letters.csv"]) == 6
     page, first = Path("minutes.html").read_text(), run.json("meeting minutes agm")["votes"][0]
     assert "<meeting>" not in page
     assert "<few>" not in page

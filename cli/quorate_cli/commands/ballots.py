@@ -21,7 +21,7 @@ from quorate_cli.output.outcomes import (
 )
 from quorate_cli.output.progress import count_progress
 from quorate_client import LocalError, NotDone, Unknown, VoterKey
-from quorate_client.files.io import write_file
+from quorate_client.files.output import check_output, write_output
 from quorate_client.sealed.files import read_sealed_ballot
 from quorate_office.bundle import (
     MAX_BUNDLE_BYTES,
@@ -87,8 +87,7 @@ def collect(
 
     Example: quorate ballots collect station-7.jsonl *.ballot
     """
-    if bundle.exists():
-        raise LocalError(f"{bundle}: exists; name another file")
+    check_output(bundle)
     # Copies of a ballot have the same signature, and give one line.
     by_signature = {ballot.signature: ballot for ballot in map(read_sealed_ballot, ballots)}
     lines = [
@@ -106,7 +105,7 @@ def collect(
     content = b"".join(line.encoded for line in lines)
     if len(content) > MAX_BUNDLE_BYTES:
         raise LocalError(f"{len(lines)} ballots are too many for a bundle; make several")
-    write_file(bundle, content)
+    write_output(bundle, content)
     document = {"bundle": str(bundle), "ballots": len(lines)}
     console.print_result(document, f"{bundle}: {len(lines)} ballots", as_json=settings.json)
 

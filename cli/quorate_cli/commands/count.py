@@ -41,7 +41,7 @@ from quorate_cli.output import console
 from quorate_cli.output.count_readings import declaring_command, reading_lines
 from quorate_cli.output.results import CountTable
 from quorate_client import LocalError
-from quorate_client.files.io import write_file
+from quorate_client.files.output import write_output
 from quorate_common.files.reading import read_bytes
 from quorate_counting import Question, QuestionError, Result, memory_limits
 from quorate_counting.answer_words import describe_unsure, unsure
@@ -464,6 +464,6 @@ def _save_as_blt(file: Path, ballots: BallotSet) -> None:
         content = write_blt(ballots)
     except ValueError as error:
         raise LocalError(f"{file}: {error}") from error
-    write_file(file, content, mode=None, replace=False)
+    write_output(file, content)
     if ballots.void:
         console.warn(f"{file}: BLT cannot hold void ballots, so they are left out")

@@ -29,7 +29,8 @@ from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
 from quorate_cli.output.times import format_iso, format_time
 from quorate_client import LocalError
-from quorate_client.files.io import read_file_or_pipe, write_file
+from quorate_client.files.io import read_file_or_pipe
+from quorate_client.files.output import check_output, write_output
 from quorate_common.address import MAX_PORT
 from quorate_common.process import replace_process
 from quorate_office.accounts.address import invitation_link, parse_public_url
@@ -360,12 +361,10 @@ def share(
 
     folder = folder or Path.cwd()
     _check_exists(folder)
-    output_exists = output.exists()
-    if output_exists:
-        # Only a copy of this office's own handover file may be written again.
-        keeps_key = sharing.is_shared(folder) and not replace
-        if not keeps_key or _read_key(output) != sharing.handover(folder):
-            raise LocalError(f"{output}: already exists; choose another name")
+    keeps_key = sharing.is_shared(folder) and not replace
+    is_written = keeps_key and output.is_file() and _read_key(output) == sharing.handover(folder)
+    if not is_written:
+        check_output(output)
     if not output.absolute().parent.is_dir():
         raise LocalError(f"{output}: its folder does not exist")
     cluster = _cluster_folder(settings)
@@ -376,7 +375,8 @@ def share(
         )
     with as_owner_of(folder, settings):
         sharing_status = sharing.share(folder, cluster, replace=replace)
-    write_file(output, sharing.handover(folder), replace=output_exists)
+    if not is_written:
+        write_output(output, sharing.handover(folder))
     join_command = console.command_line("quorate", "desk", "join", output.name)
     _print_status(
         settings,

@@ -15,7 +15,7 @@ from quorate_cli.options.common import Settings, file_argument, file_option, wit
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line
 from quorate_client import Client, LocalError, NotFound
-from quorate_client.files.io import write_file
+from quorate_client.files.output import TRUSTEE_PAGE, write_output
 from quorate_office.checks.voting_site import LIBRARY_MISSING
 from quorate_office.letters.mailing import parse_site_url
 from quorate_office.page_check import (
@@ -94,7 +94,7 @@ def trustee(
     """
     content = installed_trustee_page()
     if save is not None:
-        write_file(save, content)
+        write_output(save, content, TRUSTEE_PAGE)
     page_hash = digest(content).hex()
     console.print_result(
         {"hash": page_hash, "size": len(content)}, page_hash, as_json=settings.json

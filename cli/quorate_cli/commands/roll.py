@@ -18,7 +18,7 @@ from quorate_client import (
     LocalError,
     NotDone,
 )
-from quorate_client.files.io import write_file
+from quorate_client.files.output import write_output
 from quorate_office.registrar.overview import roll_with_details
 from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.csv_table import COLUMNS, voter_row
@@ -78,7 +78,7 @@ def export(
     if file is not None:
         content = _as_csv(roll).encode("utf-8-sig")  # Excel looks for the byte order mark
         try:
-            write_file(file, content, mode=None, replace=False)
+            write_output(file, content)
         except LocalError as error:
             if not settings.json:
                 raise

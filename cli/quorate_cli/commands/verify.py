@@ -24,7 +24,7 @@ from quorate_cli.output.console import command_line
 from quorate_cli.output.outcomes import IF_NOT_YOU, Deleted, Rejected
 from quorate_cli.output.progress import download_progress
 from quorate_client import LocalError, NotFound
-from quorate_client.files.io import write_file
+from quorate_client.files.output import write_output
 from quorate_client.sealed.files import is_sealed_ballot, read_record, read_sealed_ballot
 from quorate_client.sync import download_record
 from quorate_record import evidence
@@ -184,9 +184,7 @@ def complain(
             document, _no_evidence_reason(ballot_file, audited_record), as_json=settings.json
         )
         raise typer.Exit(1)
-    if evidence_file.exists():
-        raise LocalError(f"{evidence_file}: exists; name another file")
-    write_file(evidence_file, evidence.write(grievance.evidence))  # private: it may show the vote
+    write_output(evidence_file, evidence.write(grievance.evidence))
     secrecy_note = "It does not show your vote."
     if grievance.shown_to == "everybody":
         secrecy_note = "It shows your vote to anyone who reads it."

@@ -102,10 +102,10 @@ def writing(path: Path) -> Generator[None]:
 class Download:
     """A context manager for a file that appears only when it is committed. Raises LocalError."""
 
-    def __init__(self, path: Path, mode: int = PRIVATE) -> None:
+    def __init__(self, path: Path) -> None:
         self._path = path
         with writing(path):
-            self._pending = AtomicFile(path, mode=mode)
+            self._pending = AtomicFile(path)
 
     def __enter__(self) -> Self:
         return self

@@ -208,7 +208,7 @@ class SealedVotingApi(RollApi):
 
         Args:
             e: the election hash, 32 bytes.
-            file: written atomically, replacing any older file.
+            file: written atomically, with mode 0600. It replaces only another record.
             progress: called with the number of bytes received.
         """
         self._check_open()

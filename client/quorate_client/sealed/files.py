@@ -21,8 +21,8 @@ from quorate_client.files.io import (
     write_file,
     writing,
 )
+from quorate_client.files.output import RECORD, check_output
 from quorate_client.transport.streams import InvalidResponse
-from quorate_common.files.writing import PUBLIC
 from quorate_proto.v1.record_pb2 import FetchRecordRequest, FetchRecordResponse
 from quorate_proto.v1.sealed_pb2 import CastSealedBallotRequest
 from quorate_record.formats import archive
@@ -109,14 +109,15 @@ class RecordWriter(Download):
     """A context manager that writes a record atomically.
 
     `e` is the election hash. `request` always asks for the bytes that are still missing. Raises
-    LocalError if `path` cannot be written.
+    LocalError if `path` cannot be written, or is a file of another kind.
     """
 
     def __init__(self, path: Path, e: bytes) -> None:
         self.request = FetchRecordRequest(election=e)
         self._expected_bytes = 0  # the record's size according to the node
         self._hash = sha256()  # of the bytes written so far
-        super().__init__(path, PUBLIC)
+        check_output(path, RECORD)
+        super().__init__(path)
 
     def add_part(self, part: FetchRecordResponse) -> bool:
         """Write a part, and return whether it was the last. Raises InvalidResponse, LocalError."""

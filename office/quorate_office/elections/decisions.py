@@ -8,7 +8,8 @@ from typing import NamedTuple
 
 from quorate_client import ActionResult, Client, ElectionDetails, LocalError, WrittenElection
 from quorate_client.errors import local_error
-from quorate_client.files.io import read_file, write_file
+from quorate_client.files.io import read_file
+from quorate_client.files.output import write_output
 from quorate_common.files.parsing import parse_toml
 from quorate_common.messages import Message, message_of
 from quorate_counting.decision import awaits_casting_vote
@@ -163,10 +164,11 @@ def write_runoff(client: Client, planned: WrittenElection, file: Path) -> None:
     """Write a run-off's file, and never over another one. Raises LocalError."""
     require_free_name(client, planned.name)
     content = _as_file(planned).encode()
-    if file.exists() and read_file(file) != content:
+    if not file.exists():
+        write_output(file, content)
+    elif read_file(file) != content:
         problem = f"{file}: already exists; remove it, or name another with --output"
         raise local_error(problem, code="runoff-file-taken", file=file)
-    write_file(file, content, mode=None)
 
 
 def _as_file(planned: WrittenElection) -> str:

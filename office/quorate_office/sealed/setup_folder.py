@@ -23,8 +23,8 @@ from typing import NamedTuple, TypeVar
 from quorate_client import LocalError, SealedTerms, WrittenElection
 from quorate_client.errors import local_error
 from quorate_client.files.io import read_file, write_error, write_file, writing
+from quorate_client.files.output import EXCHANGED, check_output
 from quorate_common.files.locking import lock_file
-from quorate_common.files.writing import PRIVATE, PUBLIC
 from quorate_office.election_toml import read_election_file
 from quorate_office.roll.credentials import CodeList, codes_in, open_codes
 from quorate_office.roll.shares.weighting import with_list_unit
@@ -194,7 +194,8 @@ class SetupFolder:
         """Write one of the officer's files. Return whether it changed."""
         if file.exists() and read_file(file, limit=MAX_BYTES) == content:
             return False
-        put_document(file, content, mode=PUBLIC)  # not secret, and meant to be shared
+        check_output(file, EXCHANGED)
+        put_document(file, content)
         return True
 
     def links(self) -> bytes | None:
@@ -293,14 +294,14 @@ class SetupFolder:
                 continue  # of another kind, or election
 
 
-def put_document(file: Path, content: bytes, *, mode: int = PRIVATE) -> None:
+def put_document(file: Path, content: bytes) -> None:
     """Write an election's file or one of its setup, and its folder's store. Raises LocalError."""
     table = _table_of(file)
     if not is_document(table, file.name):
-        write_file(file, content, mode=mode)
+        write_file(file, content)
         return
     with Store(file.parent) as store:
-        Documents(store, table).put(file.name, content, mode=mode)
+        Documents(store, table).put(file.name, content)
 
 
 def delete_document(file: Path) -> None:

@@ -25,11 +25,12 @@ from pathlib import Path, PurePosixPath
 
 from quorate_client import LocalError, OfficerRole, Profile
 from quorate_client.files.io import read_file, read_toml
+from quorate_client.files.output import SERVER_BUNDLE, write_output
 from quorate_client.keys import FORMER_REGISTRAR_KEY
 from quorate_client.profile import FORMER_CAS
 from quorate_common.files.reading import REVOCATION_LIST_LIMIT
 from quorate_common.files.staging import PRIVATE_FOLDER, NewContent, atomic_folder
-from quorate_common.files.writing import PRIVATE, PUBLIC, atomic_write
+from quorate_common.files.writing import PRIVATE, PUBLIC
 from quorate_operations.backups.keys import ensure_backup_key
 from quorate_operations.cluster_folder import (
     BACKUP_RECIPIENT,
@@ -101,7 +102,7 @@ def pack(
         if archive.exists():
             files.append(NewFile(f"{NODE}/{archive.name}", archive.read_bytes(), secret=True))
         files += _copies(folder, f"{NODE}/{name}", *_NODE_CREDENTIALS, REVOKED, BACKUP_RECIPIENT)
-        atomic_write(target, _to_tar(files), mode=PRIVATE)
+    write_output(target, _to_tar(files), SERVER_BUNDLE)
 
 
 def unpack(bundle: Path, root: Path) -> list[Path]:

@@ -9,6 +9,7 @@ import pytest
 
 from quorate_proto.signing.encoding import to_base64
 from quorate_record.trustees.files import Takeover
+from quorate_record.trustees.keystore import KeyFile
 from quorate_web.desk.elections import key_backup, restored, sealed_opening
 from quorate_web.desk.fields import DeskForm
 from quorate_web.desk.refusals import DeskError
@@ -65,3 +66,12 @@ def test_key_is_not_read_for_an_officer_who_may_not_save_it(monkeypatch):
     with pytest.raises(DeskError):
         asyncio.run(key_backup.send_backup(context(None), "board", read_key, Mock()))
     read_key.assert_not_called()
+
+
+def test_key_without_a_passphrase_is_not_offered_as_a_file():
+    ctx = context(None)
+    ctx.desk.hosted = None
+    ctx.request.url.path = "/secret/backup"
+    key_file = KeyFile.lock(bytes(32), bytes(16), "board", "registrar", "")
+    with pytest.raises(DeskError, match="without a passphrase"):
+        asyncio.run(key_backup.send_backup(ctx, "board", lambda: key_file, Mock()))

@@ -12,7 +12,7 @@ from quorate_cli.options.locale import Language, check_zone, document_language, 
 from quorate_cli.output import console
 from quorate_cli.output.outcomes import rejected, require_available
 from quorate_client import Client
-from quorate_client.files.io import write_file
+from quorate_client.files.output import CERTIFICATE, write_output
 from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH, Certificate
 from quorate_counting.publishing.export import write_certificate_page
 from quorate_office.code_count import count_in_folder
@@ -120,5 +120,5 @@ def certificate(  # noqa: PLR0913 - one argument per option
     if to is None:
         console.print_bytes(page)
     else:
-        write_file(to, page, mode=None)
+        write_output(to, page, CERTIFICATE)
         console.print_note(f"written: {to}")

@@ -9,7 +9,12 @@ from typing import Annotated
 import typer
 
 from quorate_cli.commands.election import set_setup
-from quorate_cli.commands.election.key_holder import PassphraseOption, SheetOption, announce_file
+from quorate_cli.commands.election.key_holder import (
+    BackupOption,
+    PassphraseOption,
+    SheetOption,
+    announce_file,
+)
 from quorate_cli.commands.election.sealed_setup import draft_sealed
 from quorate_cli.options.actions import (
     action_id,
@@ -27,6 +32,7 @@ from quorate_cli.options.common import (
     name_argument,
     with_settings,
 )
+from quorate_cli.options.key_copies import Copies, parse_copies
 from quorate_cli.options.prompts import (
     YesOption,
     confirm,
@@ -233,6 +239,7 @@ def announce(  # noqa: PLR0913 - one argument per option
     yes: YesOption = False,
     request_id_hex: RequestIdOption = None,
     words_from: PassphraseOption = None,
+    backup: BackupOption = None,
     sheet: SheetOption = None,
     codes: CodesOption = None,
 ) -> None:
@@ -245,13 +252,16 @@ def announce(  # noqa: PLR0913 - one argument per option
 
     Example: quorate election announce board
 
-    Example: quorate election announce board.toml
+    Example: quorate election announce board.toml --backup /media/stick/board.key
     """
+    copies = parse_copies(backup, sheet)
     if name.endswith(".toml"):
-        _announce_file(settings, setup_of(file_name(name), codes), words_from, sheet, yes=yes)
+        _announce_file(settings, setup_of(file_name(name), codes), words_from, copies, yes=yes)
         return
-    if sheet is not None:
-        raise typer.BadParameter("--sheet needs the election's file, such as board.toml")
+    if copies:
+        raise typer.BadParameter(
+            "--backup and --sheet need the election's file, such as board.toml"
+        )
     repeated_id = action_id(request_id_hex)
     outcome = "UNCHANGED"
     with settings.client() as client:
@@ -309,7 +319,7 @@ def _announce_file(
     settings: Settings,
     setup: SetupFolder,
     words_from: Path | None,
-    sheet: Path | None,
+    copies: Copies,
     *,
     yes: bool,
 ) -> None:
@@ -319,12 +329,12 @@ def _announce_file(
     with suppress(LocalError):  # trustees may have accepted its definition, whatever it says now
         written = read_election_file(file)
     if written is not None and written.is_set:
-        set_setup.announce_file(settings, setup, words_from, sheet, yes=yes)
+        set_setup.announce_file(settings, setup, words_from, copies, yes=yes)
         return
     if written is not None and written.sealed is None:
         by_name = command_line("quorate", *settings.election_command("announce", written.name))
         raise LocalError(f"{file} names no trustees, so its draft is announced by name: {by_name}")
-    announce_file(settings, setup, words_from, sheet, yes=yes)
+    announce_file(settings, setup, words_from, copies, yes=yes)
 
 
 def _draft_json(draft: Draft) -> dict[str, object]:

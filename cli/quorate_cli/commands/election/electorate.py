@@ -17,7 +17,7 @@ from quorate_cli.options.mail_account import UrlOption, as_option_error
 from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
 from quorate_client import Client, LocalError
-from quorate_client.files.io import write_file
+from quorate_client.files.output import write_output
 from quorate_counting.display import quoted
 from quorate_counting.shares import WeightUnit
 from quorate_office.elections import corrections
@@ -158,7 +158,7 @@ def codes_(
     with settings.client() as client:
         electorate = corrections.require_electorate(client, load_codes(codes), election)
         letters = electorate.letters()
-    write_file(output, export.format_codes(letters, weight_unit(electorate.codes)), replace=False)
+    write_output(output, export.format_codes(letters, weight_unit(electorate.codes)))
     _print_written(settings, election, output, len(letters))
 
 
@@ -177,7 +177,7 @@ def electorate_(settings: Settings, election: ElectionArgument, output: OutputOp
             raise LocalError(f"each part has its own record and voters; name one of these: {parts}")
         entries = list(electorate.entries())
     unit = weight_unit(electorate.codes)
-    write_file(output, export.format_for_auditors(entries, unit), replace=False)
+    write_output(output, export.format_for_auditors(entries, unit))
     _print_written(settings, election, output, len(entries))
 
 

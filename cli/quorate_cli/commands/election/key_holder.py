@@ -15,6 +15,7 @@ from quorate_cli.options import prompts
 from quorate_cli.options.actions import interrupt_hint, require_done
 from quorate_cli.options.codes import warn_if_empty
 from quorate_cli.options.common import NameArgument, Settings, file_option, with_settings
+from quorate_cli.options.key_copies import Copies, write_copies
 from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line, with_names
@@ -23,12 +24,10 @@ from quorate_cli.output.outcomes import Rejected
 from quorate_cli.output.progress import electorate_progress
 from quorate_cli.output.times import format_time
 from quorate_client import Client, LocalError, SealedElection, SealedStage
-from quorate_client.files.io import write_file
 from quorate_counting.definition import ELECTION_CODES
 from quorate_counting.publishing.publication import Publication
 from quorate_office.capacity import setup_warnings
 from quorate_office.election_sets import find_whole
-from quorate_office.organisation.settings import Organisation
 from quorate_office.results import find_publication
 from quorate_office.sealed import announcing, key_holder, setups
 from quorate_office.sealed.announcing import Announcement
@@ -40,7 +39,6 @@ from quorate_office.sealed.election_key import (
     remember_folder,
     with_passphrase,
 )
-from quorate_office.sealed.key_sheet import write_sheet
 from quorate_office.sealed.restored import require_resumed
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_proto.signing.encoding import FieldReader, from_json
@@ -63,6 +61,14 @@ PassphraseOption = Annotated[
         "or from standard input with -.",
     ),
 ]
+BackupOption = Annotated[
+    Path | None,
+    file_option(
+        "--backup",
+        'With key_holder = "officer": write an encrypted copy of the key to this new file. It also '
+        "works after the announcement.",
+    ),
+]
 SheetOption = Annotated[
     Path | None,
     file_option(
@@ -77,18 +83,17 @@ def announce_file(
     settings: Settings,
     setup: SetupFolder,
     words_from: Path | None,
-    sheet: Path | None,
+    copies: Copies,
     *,
     yes: bool,
 ) -> None:
     """Announce a sealed election, or finish what an earlier run began."""
-    require_new_sheet(sheet)
     relay_files(settings, setup.file)
     with settings.client() as client:
         review = announcing.review(client, setup)
         is_held = bool(review.definition.key_holder)
-        if sheet is not None and not is_held:
-            raise typer.BadParameter('--sheet needs key_holder = "officer"')
+        if copies and not is_held:
+            raise typer.BadParameter('--backup and --sheet need key_holder = "officer"')
         is_new = not (is_held and review.is_done)
         warnings = list(review.warnings)
         passphrase = ""
@@ -105,13 +110,13 @@ def announce_file(
             )
     require_done(announcement.act)
     folder = setup.file.parent
-    sheet_facts = dict[str, str]()
-    if sheet is not None:
+    copy_facts = dict[str, str]()
+    if copies:
         words = passphrase or read_passphrase(words_from)
         definition = announcement.definition
         key = ElectionKey.at(folder, definition.election_id)
-        sheet_facts = save_sheet(folder, key, definition.title, sheet, words)
-    _print_announcement(settings, folder, announcement, warnings, sheet_facts, is_new=is_new)
+        copy_facts = save_copies(folder, key, definition.title, copies, words)
+    _print_announcement(settings, folder, announcement, warnings, copy_facts, is_new=is_new)
 
 
 def _freeze_warnings(definition: Definition) -> list[str]:
@@ -140,24 +145,17 @@ def _show_and_confirm(  # noqa: PLR0913 - all that the officer must see
     confirm(f"Announce {definition.title}? It can't be changed afterwards.", yes=yes)
 
 
-def require_new_sheet(sheet: Path | None) -> None:
-    """Raise LocalError if the key's sheet would replace a file."""
-    if sheet is not None and sheet.exists():
-        raise LocalError(f"{sheet}: already exists; choose another name")
-
-
-def save_sheet(
-    folder: Path, key: ElectionKey, name: str, sheet: Path, words: str
+def save_copies(
+    folder: Path, key: ElectionKey, name: str, copies: Copies, words: str
 ) -> dict[str, str]:
-    """Write the key's sheet. Return its path, and any passphrase that was drawn for it."""
+    """Write the key's copies. Return their paths, and any passphrase that was drawn for them."""
     key_file = key.read()
-    facts = {"sheet": str(sheet)}
-    if not key_file.has_passphrase():  # a sheet always needs one
+    facts = {kind: str(path) for kind, path in copies.items()}
+    if not key_file.has_passphrase():  # a copy leaves this machine, so it always needs one
         key_file, passphrase = with_passphrase(key_file, words)
         if not words:
             facts["passphrase"] = passphrase
-    language = Organisation.load(folder).for_officers.language
-    write_file(sheet, write_sheet(key_file, name, is_meeting=False, language=language))
+    write_copies(copies, key_file, folder, name, is_meeting=False)
     return facts
 
 
@@ -166,7 +164,7 @@ def _print_announcement(  # noqa: PLR0913 - all that the command reports
     folder: Path,
     announcement: Announcement,
     warnings: Sequence[str],
-    sheet_facts: Mapping[str, str],
+    copy_facts: Mapping[str, str],
     *,
     is_new: bool,
 ) -> None:
@@ -184,7 +182,7 @@ def _print_announcement(  # noqa: PLR0913 - all that the command reports
     if definition.key_holder:
         remember_folder(folder, definition.election_id)
         document["key"] = str(ElectionKey.at(folder, definition.election_id).path)
-        lines += key_lines(fingerprint, document["key"], sheet_facts)
+        lines += key_lines(fingerprint, document["key"], copy_facts)
         if not is_signed:
             lines.append("Send no invitations until a majority of the nodes has signed it.")
         open_command = command_line("quorate", *settings.election_command("open", name))
@@ -195,19 +193,22 @@ def _print_announcement(  # noqa: PLR0913 - all that the command reports
             advice = "a majority of the nodes has signed it: send the letters"
         lines += [f"{advice}. Each must show:", f"  fingerprint  {fingerprint}"]
     console.print_result(
-        {**document, **sheet_facts, "warnings": warnings}, *lines, as_json=settings.json
+        {**document, **copy_facts, "warnings": warnings}, *lines, as_json=settings.json
     )
 
 
-def key_lines(fingerprint: str, key_path: str, sheet_facts: Mapping[str, str]) -> Iterator[str]:
+def key_lines(fingerprint: str, key_path: str, copy_facts: Mapping[str, str]) -> Iterator[str]:
     """Yield what an officer who has just got a key must keep."""
-    facts = {"fingerprint": fingerprint, "key": key_path, **sheet_facts}
+    facts = {"fingerprint": fingerprint, "key": key_path, **copy_facts}
     for label, value in facts.items():
         yield f"  {label:13}{value}"
-    if "passphrase" in sheet_facts:
-        yield "Write the sheet's passphrase down. It is not shown again."
-    yield "Copy the key to a safe place that is not a server. Without it no vote can be counted,"
-    yield "and with it every vote can be read."
+    if "passphrase" in copy_facts:
+        yield "Write the passphrase down. It is not shown again."
+    yield "Without the key no vote can be counted, and with it every vote can be read."
+    if copy_facts:
+        yield "Keep its encrypted copy away from this machine, and not on a server."
+    else:
+        yield "Save an encrypted copy: run this again with --backup FILE, or --sheet FILE to print."
 
 
 def get_passphrase(source: Path | None, key: ElectionKey | None) -> str:

@@ -19,7 +19,7 @@ from quorate_cli.output import console
 from quorate_cli.output.console import command_line, with_names
 from quorate_cli.output.outcomes import Deleted, rejected, require_available
 from quorate_client import Client, ElectionSet, GetResultsOutcome, NotFound, Results
-from quorate_client.files.io import write_file
+from quorate_client.files.output import BALLOTS, RESULT, check_output, write_output
 from quorate_counting.display import visible
 from quorate_counting.publishing.data_export import write_csv, write_json
 from quorate_counting.publishing.publication import Publication
@@ -86,6 +86,9 @@ def result(  # noqa: PLR0913 - as many ways to write it
         raise typer.BadParameter(f"give --json or --format {form}, not both")
     if form is None:
         form = Format.JSON if settings.json else Format.TABLE
+    kind = BALLOTS if form in _BALLOT_FORMATS else RESULT
+    if to is not None:
+        check_output(to, kind)  # now, since --wait may take days
     with settings.client() as client:
         results = _get_results(client, name, wait=wait)
         is_missing = results.outcome == GetResultsOutcome.ELECTION_NOT_FOUND
@@ -102,7 +105,7 @@ def result(  # noqa: PLR0913 - as many ways to write it
     if to is None:
         console.print_bytes(content)
     else:
-        write_file(to, content, mode=None)
+        write_output(to, content, kind)
         console.print_note(f"written: {to}")
 
 

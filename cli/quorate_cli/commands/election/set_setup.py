@@ -11,6 +11,7 @@ from quorate_cli.commands.election.sealed_setup import next_step
 from quorate_cli.options.actions import interrupt_hint, print_warnings, require_done
 from quorate_cli.options.codes import load_codes, setup_of, warn_if_empty
 from quorate_cli.options.common import Settings
+from quorate_cli.options.key_copies import Copies
 from quorate_cli.options.prompts import confirm
 from quorate_cli.output import console, elections
 from quorate_cli.output.console import command_line, with_names
@@ -93,18 +94,17 @@ def announce_file(
     settings: Settings,
     setup: SetupFolder,
     words_from: Path | None,
-    sheet: Path | None,
+    copies: Copies,
     *,
     yes: bool,
 ) -> None:
     """Announce the set in a file, or finish what an earlier run began."""
-    key_holder.require_new_sheet(sheet)
     with settings.client() as client:
         reviewed = set_drafts.review(client, setup)
         name = reviewed.written.name
         is_sealed = reviewed.written.sealed is not None
-        if sheet is not None and not is_sealed:
-            raise typer.BadParameter('--sheet needs key_holder = "officer"')
+        if copies and not is_sealed:
+            raise typer.BadParameter('--backup and --sheet need key_holder = "officer"')
         if reviewed.begun is None:
             _show(settings, reviewed)
             warn_if_empty(setup.codes())
@@ -125,15 +125,15 @@ def announce_file(
         election_set = _require_set(client, name)
 
     folder = setup.file.parent
-    sheet_facts = dict[str, str]()
+    copy_facts = dict[str, str]()
     if is_sealed:
         remember_folder(folder, election_set.terms.set_id)
-    if sheet is not None:
+    if copies:
         words = passphrase or key_holder.read_passphrase(words_from)
         key = ElectionKey.at(folder, election_set.terms.set_id)
-        sheet_facts = key_holder.save_sheet(folder, key, name, sheet, words)
+        copy_facts = key_holder.save_copies(folder, key, name, copies, words)
     warnings = _warnings(reviewed)
-    _print_announced(settings, election_set, warnings, sheet_facts, is_new=not reviewed.is_done)
+    _print_announced(settings, election_set, warnings, copy_facts, is_new=not reviewed.is_done)
 
 
 def announce_named(
@@ -147,7 +147,7 @@ def announce_named(
             return
     for file, written_name in unannounced_elections(Path(), announced=()):
         if written_name == name and set_drafts.is_set_file(Path(file)):
-            announce_file(settings, setup_of(Path(file), codes), words_from, None, yes=yes)
+            announce_file(settings, setup_of(Path(file), codes), words_from, {}, yes=yes)
             return
     raise rejected("DRAFT_NOT_FOUND", name)
 
@@ -182,7 +182,7 @@ def _print_announced(
     settings: Settings,
     election_set: ElectionSet,
     warnings: Sequence[str],
-    sheet_facts: dict[str, str],
+    copy_facts: dict[str, str],
     *,
     is_new: bool,
 ) -> None:
@@ -201,8 +201,8 @@ def _print_announced(
     if terms.is_sealed:
         fingerprint = format_fingerprint(terms.hash)
         key_path = str(ElectionKey.find(Path(), terms.set_id).path)
-        document |= {"e": fingerprint, "key": key_path, **sheet_facts}
-        lines += key_holder.key_lines(fingerprint, key_path, sheet_facts)
+        document |= {"e": fingerprint, "key": key_path, **copy_facts}
+        lines += key_holder.key_lines(fingerprint, key_path, copy_facts)
     invite = command_line("quorate", "mail", "invite", *with_names(settings.flags(), name))
     lines.append(f"To invite the members: {invite}")
     if terms.is_sealed:

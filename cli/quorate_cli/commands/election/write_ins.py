@@ -21,8 +21,8 @@ from quorate_cli.options.write_in_decisions import ask_decisions, read_decisions
 from quorate_cli.output import console
 from quorate_cli.output.results import result_lines
 from quorate_cli.output.times import format_time
-from quorate_client import Client, LocalError, NotDone
-from quorate_client.files.io import write_file
+from quorate_client import Client, NotDone
+from quorate_client.files.output import write_output
 from quorate_office import write_in_review
 from quorate_office.elections import manage
 from quorate_office.write_in_review import DecisionsById, Preview, Review
@@ -158,12 +158,10 @@ def _state_line(settings: Settings, review: Review) -> str:
 
 def _write_blank_file(settings: Settings, review: Review, file: Path) -> None:
     write_in_review.require_open(review)
-    if file.exists():  # it may hold an hour's decisions
-        raise LocalError(f"{file}: already exists; remove it, or name another")
     blanks = dict[str, dict[str, str]]()
     for written in review.questions:
         blanks[written.question.id] = {spelling.text: "" for spelling in written.spellings}
-    write_file(file, f"{json.dumps(blanks, ensure_ascii=False, indent=2)}\n".encode())
+    write_output(file, f"{json.dumps(blanks, ensure_ascii=False, indent=2)}\n".encode())
     console.print_result(
         {"election": review.name, "file": str(file)},
         f"written: {file}",

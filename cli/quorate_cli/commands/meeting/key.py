@@ -7,6 +7,7 @@ import typer
 
 from quorate_cli.options import prompts
 from quorate_cli.options.common import Settings, file_option, with_settings
+from quorate_cli.options.key_copies import parse_copies, write_copies
 from quorate_cli.options.mail_account import UrlOption
 from quorate_cli.options.meeting import (
     CodesOption,
@@ -15,14 +16,9 @@ from quorate_cli.options.meeting import (
     organisation_of,
 )
 from quorate_cli.output import console
-from quorate_client import LocalError
-from quorate_client.files.io import write_file
 from quorate_office.meetings import secret
 from quorate_office.meetings.meeting_key import Teller
-from quorate_office.organisation.settings import Organisation
 from quorate_office.sealed.election_key import parse_backup, read_backup
-from quorate_office.sealed.key_sheet import write_sheet
-from quorate_record.meetings import MeetingTerms
 
 
 @with_settings
@@ -74,8 +70,7 @@ def key(  # noqa: PLR0913 - one argument per option
         raise typer.BadParameter(
             "give only one of --teller, --backup and --restore; --sheet counts as --backup"
         )
-    copies = {kind: path for kind, path in (("backup", backup), ("sheet", sheet)) if path}
-    _require_new(list(copies.values()))
+    copies = parse_copies(backup, sheet)
     folder = officer_folder(codes)
     words = "" if words_from is None else prompts.read_line(words_from, "the copy's passphrase")
     with settings.client() as client:
@@ -110,7 +105,8 @@ def key(  # noqa: PLR0913 - one argument per option
     if has_tellers:
         lines.append("Each teller must follow their link once more, and accept the meeting.")
     if copies:
-        passphrase = _write_copies(folder, terms, words, copies)
+        content, passphrase = secret.key_backup(folder, terms, words)
+        write_copies(copies, read_backup(content), folder, terms.title, is_meeting=True)
         for kind, path in copies.items():
             document[kind] = str(path)
             lines.append(f"  {kind:13}{path}")
@@ -120,24 +116,6 @@ def key(  # noqa: PLR0913 - one argument per option
     elif is_here and restore is None:
         lines.append("Save a copy with --backup FILE, so that another machine can take over.")
     console.print_result(document, *lines, as_json=settings.json)
-
-
-def _write_copies(folder: Path, terms: MeetingTerms, words: str, copies: dict[str, Path]) -> str:
-    """Write the "backup" and the "sheet" that `copies` names. Return their passphrase."""
-    content, passphrase = secret.key_backup(folder, terms, words)
-    language = Organisation.load(folder).for_officers.language
-    page = write_sheet(read_backup(content), terms.title, is_meeting=True, language=language)
-    for kind, path in copies.items():
-        write_file(path, page if kind == "sheet" else content)
-    return passphrase
-
-
-def _require_new(files: list[Path]) -> None:
-    if len({file.resolve() for file in files}) < len(files):
-        raise typer.BadParameter("--backup and --sheet need different files")
-    for file in files:
-        if file.exists():
-            raise LocalError(f"{file}: already exists; choose another name")
 
 
 def _print_links(settings: Settings, name: str, tellers: list[Teller]) -> None:

@@ -20,7 +20,7 @@ from quorate_cli.options.meeting import (
 from quorate_cli.output import console
 from quorate_cli.output.meetings import agenda_json, attendees_json, meeting_json, vote_json
 from quorate_client import Client, QuorateError
-from quorate_client.files.io import write_file
+from quorate_client.files.output import MINUTES, write_output
 from quorate_counting.answers import Answer
 from quorate_counting.publishing.export import write_json
 from quorate_office.meetings import minutes_notes as notes
@@ -111,7 +111,7 @@ def minutes(  # noqa: PLR0913 - one argument per option
     if to is None:
         console.print_bytes(page)
         return
-    write_file(to, page, mode=None)
+    write_output(to, page, MINUTES)
     console.print_note(f"written: {to}")
     if not settings.json and notes.CHAIR not in content.notes:
         console.print_note(_names_hint(content))

@@ -31,7 +31,7 @@ from quorate_cli.options.common import (
 )
 from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
-from quorate_client.files.io import write_file
+from quorate_client.files.output import OPENING, write_output
 from quorate_common.files.reading import read_bytes
 from quorate_record import evidence
 from quorate_record.formats import archive
@@ -170,7 +170,8 @@ def _open_layer(workdir: Workdir, context: DecryptionContext, layer_key: LayerKe
     with progress_bar("Opening the ballots", count) as progress:
         files = open_ballots(context, layer_key, progress)
     path = _opening_path(workdir, context, layer)
-    write_file(path, b"".join(archive.write(audited_record.record.definition.e, files)))
+    content = b"".join(archive.write(audited_record.record.definition.e, files))
+    write_output(path, content, OPENING)
     return _OpenedLayer(path, layer, _read_accounts(context, layer, files))
 
 

@@ -31,7 +31,9 @@ from quorate_cli.options.common import JsonOption, file_option, name_option
 from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
 from quorate_client import LocalError
-from quorate_client.files.io import read_file, write_file
+from quorate_client.files import output
+from quorate_client.files.io import read_file
+from quorate_client.files.output import write_output
 from quorate_client.sealed.files import read_record
 from quorate_office.relay.trustee import RelayLink, RelayView
 from quorate_record import evidence
@@ -150,7 +152,7 @@ def _connect(link_from: Path | None) -> tuple[RelayLink, RelayView]:
         key = Workdir.find(None).file
         if key.election_id != view.draft.election_id or key.trustee.name != view.name:
             raise LocalError("the key in this folder is not for this link; use an empty folder")
-    write_file(Path(LINK_FILE), f"{typed.strip()}\n".encode())
+    write_output(Path(LINK_FILE), f"{typed.strip()}\n".encode(), output.TRUSTEE_LINK)
     return link, view
 
 
@@ -164,14 +166,14 @@ def _has_key_here() -> bool:
 
 def _fetch(link: RelayLink, view: RelayView) -> None:
     """Write the files that the trustee's commands read."""
-    write_file(DRAFT, view.draft.written)
+    write_output(DRAFT, view.draft.written, output.EXCHANGED)
     if view.definition is not None:
-        write_file(DEFINITION_FILE, view.definition.written)
+        write_output(DEFINITION_FILE, view.definition.written, output.EXCHANGED)
         accepts = _all_accepted(view, view.definition)
         if accepts is not None:
-            write_file(ACCEPTS, accepts.written)
+            write_output(ACCEPTS, accepts.written, output.EXCHANGED)
     if view.is_announced:
-        write_file(RECORD, link.record())
+        write_output(RECORD, link.record(), output.RECORD)
 
 
 def _send_missing(link: RelayLink, view: RelayView) -> list[str]:
@@ -337,7 +339,7 @@ def _save(kind: str, contents: list[bytes]) -> list[Path]:
     paths = []
     for number, content in enumerate(contents, 1):
         path = Path(f"relay.{kind}-{number}.json")
-        write_file(path, content)
+        write_output(path, content, output.EXCHANGED)
         paths.append(path)
     return paths
 

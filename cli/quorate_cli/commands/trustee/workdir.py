@@ -22,7 +22,8 @@ from quorate_cli.options.common import file_argument, file_option
 from quorate_cli.output import console
 from quorate_cli.output.times import format_iso, format_time
 from quorate_client import LocalError, NotDone, QuorateError
-from quorate_client.files.io import read_file_or_pipe, write_file
+from quorate_client.files.io import read_file_or_pipe
+from quorate_client.files.output import EXCHANGED, write_output
 from quorate_client.sealed.files import read_record
 from quorate_client.validation import from_microseconds
 from quorate_common.files.pinning import DisplacedError
@@ -108,7 +109,7 @@ class Workdir:
     def write_output(self, ending: str, content: bytes) -> Path:
         """Write a file for others beside the key."""
         path = self.beside(ending)
-        write_file(path, content)
+        write_output(path, content, EXCHANGED)
         return path
 
     def deliver(self, path: Path, by_hand: str) -> str:

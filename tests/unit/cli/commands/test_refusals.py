@@ -52,7 +52,7 @@ def stub(monkeypatch, module, **results):
         ("backups receipt-key backups n1 --json", "this prints a private key"),
         ("deploy office-key cluster --json", "this prints a secret key"),
         ("deploy off-site --json", "this prints a password"),
-        ("ballots collect existing ada.ballot", "exists; name another file"),
+        ("ballots collect existing ada.ballot", "already exists"),
         ("desk share --output existing", "already exists"),
         ("node export-receipt-key existing --config existing", "already exists"),
     ],
@@ -71,8 +71,9 @@ def test_complaint_does_not_overwrite_a_file(monkeypatch, capsys):
         load_audited_record=(None, None),
         complaint=MagicMock(),
     )
+    stub(monkeypatch, verify.evidence, write=b"evidence")
     assert main(["complain", "ada.ballot", "-o", "existing"]) == LocalError.exit_code
-    assert "exists; name another file" in capsys.readouterr().err
+    assert "already exists" in capsys.readouterr().err
 
 
 def test_audit_log_with_a_wrong_merkle_root_fails(client, capsys):

@@ -24,6 +24,10 @@ from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 
 RIGHT_PASSPHRASE = lazy("Your passphrase is right. Keep the paper and the backup safe.")
+NO_PASSPHRASE = lazy(
+    "This key was made in a terminal, without a passphrase. To save an encrypted copy, repeat "
+    "“quorate election announce” there, and add “--backup” and a file name."
+)
 
 
 async def backup_refusal(
@@ -56,9 +60,9 @@ async def send_backup(  # noqa: PLR0913 - the key, and the page that asked for i
     if ctx.desk.hosted:
         await ctx.request.app.state.confirm_key_download(ctx, title)
     key_file = await asyncio.to_thread(read)
+    if not await asyncio.to_thread(key_file.has_passphrase):
+        raise DeskError(NO_PASSPHRASE)
     if ctx.request.url.path.endswith("/sheet"):
-        if not await asyncio.to_thread(key_file.has_passphrase):
-            raise DeskError(lazy("This key has no passphrase, so it cannot be printed."))
         sheet = write_sheet(
             key_file,
             terms.title if terms else title,

@@ -40,6 +40,7 @@ from quorate_web.desk.elections import progress, sealed
 from quorate_web.desk.elections.drafts import count_groups, groups_left_out, read_file_voters
 from quorate_web.desk.elections.election_page import show_error
 from quorate_web.desk.elections.key_backup import (
+    NO_PASSPHRASE,
     RIGHT_PASSPHRASE,
     backup_refusal,
     send_backup,
@@ -339,10 +340,11 @@ async def key_page(ctx: DeskContext) -> Response:
             verdict = RIGHT_PASSPHRASE
         except LocalError as error:
             errors = [FieldError("passphrase", describe_error(error))]
+    has_passphrase = await asyncio.to_thread(key_file.has_passphrase)
     page = KeyPage(
         name=name,
-        has_passphrase=await asyncio.to_thread(key_file.has_passphrase),
-        refusal=await backup_refusal(ctx, key),
+        has_passphrase=has_passphrase,
+        refusal=await backup_refusal(ctx, key) if has_passphrase else NO_PASSPHRASE,
         verdict=verdict,
         errors=errors,
     )
