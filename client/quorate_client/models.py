@@ -613,10 +613,11 @@ class WrittenElection:
     """An election's name and definition, and its `sealed` settings if it is sealed.
 
     `attachments` has the photos and long statements to upload with it, by hash.
-    `ignores_weights` says that its file has `weighted = false`, which a definition cannot tell from
-    the default. `warnings` are about the way its file is written. `voters` are the members who
-    may vote, if the definition has `named_voters`. If some questions are only for some groups,
-    it is announced as a set, and `parts` has the set's elections. They get their own names then.
+    `ignores_weights` says that its file has `weighted = false`, and `is_public` that it has
+    `audience = "public"`. A definition cannot tell either from silence. `warnings` are about the
+    way its file is written. `voters` are the members who may vote, if the definition has
+    `named_voters`. If some questions are only for some groups, it is announced as a set, and
+    `parts` has the set's elections. They get their own names then.
     """
 
     name: str
@@ -629,6 +630,7 @@ class WrittenElection:
     warnings: Sequence[Message] = field(default=(), compare=False, repr=False)
     voters: Sequence[str | LoginId] = field(default=(), repr=False)
     parts: Sequence["WrittenElection"] = field(default=(), repr=False)
+    is_public: bool = field(default=False, compare=False, repr=False)
 
     @property
     def is_set(self) -> bool:

@@ -95,6 +95,11 @@ class Client:
     def __exit__(self, *_: object) -> None:
         self.close()
 
+    @property
+    def is_lab(self) -> bool:
+        """Whether the cluster is a lab, in which everybody is an officer."""
+        return self._client.is_lab
+
     def close(self) -> None:
         """Close every connection and the event loop."""
         if self._closed or has_broken_grpc():  # after a fork, both belong to the parent process

@@ -24,6 +24,7 @@ from quorate_office.organisation.mail_account import SettingError, checking, par
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.member_sets import MemberSet, MemberSets
 from quorate_office.store.locks import retrying
+from quorate_office.terms import with_usual_access
 
 RULES: Mapping[str, Table | None] = {
     "voting": None,
@@ -224,7 +225,7 @@ def _write_election(name: str, proposal: Proposal, member_set: MemberSet) -> Wri
     if proposal.description:
         table["description"] = proposal.description
     try:
-        return parse_draft_table(table)
+        return with_usual_access(parse_draft_table(table))
     except ElectionFileError as error:
         field = _FIELD_AT.get(str(error.place[0]), "wording") if error.place else "wording"
         raise SettingError(field, message_of(error)) from None

@@ -5,9 +5,10 @@ from pathlib import Path
 from typing import Annotated
 
 from quorate_cli.options.common import file_option
-from quorate_cli.output import console
-from quorate_client import LocalError
+from quorate_client import Client, LocalError
+from quorate_counting.definition import ELECTION_CODES
 from quorate_office.roll.credentials import CODES_FILE, CodeList, codes_in, open_codes
+from quorate_office.roll.roll_copy import PAGE_SIZE
 from quorate_office.sealed.setup_folder import SetupFolder
 
 CodesOption = Annotated[
@@ -41,10 +42,12 @@ def setup_of(file: Path, given: Path | None) -> SetupFolder:
     return SetupFolder(file, given)
 
 
-def warn_if_empty(codes: CodeList) -> None:
-    """Warn before an election's codes are put into a folder that has no members' addresses."""
-    if not codes.exists:
-        console.warn(
-            f"{codes.path} does not exist, and only its folder will have this election's codes; to "
-            "mail or print them, name the codes file of `quorate roll import` with --codes"
+def require_code_list(client: Client, codes: CodeList | None, kind: str) -> None:
+    """Refuse to make codes of this `kind` in a folder from which members could not be sent them."""
+    if codes is None or codes.exists or kind != ELECTION_CODES:
+        return
+    if any(voter.has_code_lookup for voter in client.list_voters(page_size=PAGE_SIZE)):
+        raise LocalError(
+            f"{codes.path} does not exist, so nobody could be sent a code from here; name the "
+            "codes file of `quorate roll import` with --codes"
         )

@@ -144,6 +144,11 @@ class ClientBase:
     async def __aexit__(self, *_: object) -> None:
         await self.close()
 
+    @property
+    def is_lab(self) -> bool:
+        """Whether the cluster is a lab, in which everybody is an officer."""
+        return self._profile.lab
+
     async def close(self) -> None:
         """Close every connection and end the calls in flight. Later calls raise UsageError."""
         self._closed = True

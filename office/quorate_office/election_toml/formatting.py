@@ -38,7 +38,7 @@ def format_election_file(
         lines.append(f"opens = {_format_time(definition.opens_us)}")
     lines.append(f"ends = {_format_time(definition.ends_us)}")
     settings = definition.as_json()
-    if definition.named_voters or definition.roll_call:  # their default is another audience
+    if definition.codes:  # its terms are settled, and silence would mean members
         settings.setdefault("audience", PUBLIC)
     if definition.paper_s:
         settings["paper"] = format_duration(timedelta(seconds=definition.paper_s))

@@ -21,7 +21,7 @@ from quorate_client.validation import parse_duration, parse_time
 from quorate_common.files.parsing import ParseError, decode_text, parse_toml
 from quorate_common.messages import Message, message_of
 from quorate_counting.answer_words import answers_field, check_answer_order, unsure
-from quorate_counting.definition import MAX_PAPER_S, Definition, DefinitionError
+from quorate_counting.definition import MAX_PAPER_S, PUBLIC, Definition, DefinitionError
 from quorate_counting.people import without_needless_statement
 from quorate_counting.questions import Question, QuestionError
 from quorate_office.election_toml.details import AttachmentCollector
@@ -207,8 +207,16 @@ def _parse_election(table: Table, folder: Path | None) -> WrittenElection:
         _check_added_choice(question, ("questions", index))
     ignores_weights = table.get("weighted") is False
     warnings = _answer_warnings(definition.questions, cast("list[Table]", questions))
+    is_public = table.get("audience") == PUBLIC
     return WrittenElection(
-        name, definition, sealed, files.contents, ignores_weights, warnings, voters
+        name,
+        definition,
+        sealed,
+        files.contents,
+        ignores_weights,
+        warnings,
+        voters,
+        is_public=is_public,
     )
 
 

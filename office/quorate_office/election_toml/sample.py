@@ -15,13 +15,13 @@ ends = {ends}       # can be postponed, but not brought forward
 # close_by_hand = true                 # officers may end it early
 # publish_by_hand = true               # the result waits for: quorate election publish board
 # revote = true                        # voters may vote again; the last ballot counts
-# weighted = true                      # a ballot counts as often as its voter's weight says
+# weighted = true                      # if members have weights: count them; false: one vote each
 # turnout = "officers"                 # who sees how many have voted while it is open
 # quorum = {{ at_least = "1/3" }}        # with fewer ballots, nothing is decided
 # export = true                        # publish the rankings; a rare one can identify a voter
 
-# codes = "election"                   # new codes that vote in this election alone; or "lasting"
-# audience = "members"                 # only members, trustees and auditors can read it
+# codes = "lasting"                    # without it: new codes that vote in this election alone
+# audience = "public"                  # without it: only members, trustees and auditors read it
 # latecomers = 10                      # how many you may add later: quorate election admit
 # officers_see_voters = true           # officers see who has voted, in a secret ballot too
 # paper = "7d"                         # paper ballots too, entered up to 7 days after the end

@@ -1,16 +1,14 @@
 """Reads and writes the settings `voters`, `roll_call` and `close_when_all_voted`.
 
-Each of them implies an electorate with its own codes. The first two also imply that only its voters
-read the election. A file may state `codes` and `audience` otherwise.
+A definition with any of them is valid only with `codes`, so they imply that.
 """
 
 from collections.abc import Iterable
-from dataclasses import replace
-from typing import Any, cast
+from typing import cast
 
 from quorate_client import LoginId
 from quorate_common.messages import Message
-from quorate_counting.definition import ELECTION_CODES, MEMBERS, Definition
+from quorate_counting.definition import ELECTION_CODES
 from quorate_office.election_toml.errors import ElectionFileError, Table
 from quorate_proto.signing.confusables import name_key
 
@@ -58,19 +56,7 @@ def implied_fields(table: Table) -> Table:
     fields: Table = {"codes": ELECTION_CODES}
     if "voters" in settings:
         fields["named_voters"] = True
-    if "voters" in settings or "roll_call" in settings:
-        fields["audience"] = MEMBERS
     return fields
-
-
-def with_implied_settings(definition: Definition) -> Definition:
-    """Return a definition with the codes and the audience that a file's would have."""
-    settings: Table = {
-        "voters": definition.named_voters,
-        "roll_call": definition.roll_call,
-        "close_when_all_voted": definition.close_when_all_voted,
-    }
-    return replace(definition, **cast("dict[str, Any]", implied_fields(settings)))
 
 
 def read_voters(table: Table) -> tuple[str | LoginId, ...]:

@@ -15,6 +15,7 @@ from quorate_common.messages import Message, message_of
 from quorate_counting.decision import awaits_casting_vote
 from quorate_counting.naming import find_name
 from quorate_counting.questions import Question
+from quorate_office import terms
 from quorate_office.election_toml import (
     ElectionFileError,
     format_election_file,
@@ -126,6 +127,7 @@ def plan_runoff(  # noqa: PLR0913 - what an officer may choose
     name: str = "",
     title: str = "",
     language: str = SOURCE_LANGUAGE,
+    folder: Path | None = None,
 ) -> WrittenElection:
     """Return the run-off of the election `first`. Raises LocalError.
 
@@ -152,6 +154,7 @@ def plan_runoff(  # noqa: PLR0913 - what an officer may choose
     )
     if planned.definition.named_voters:
         planned = replace(planned, voters=require_election_voters(client, first))
+    planned = terms.inherit(client, folder, planned)
     require_future_end(client, planned.definition)
     try:
         parse_election_table(parse_toml(_as_file(planned)))  # checks the name and the title

@@ -27,6 +27,7 @@ from quorate_common.messages import Message
 from quorate_common.sample_members import GROUP
 from quorate_counting.definition import LASTING_CODES, Definition
 from quorate_counting.questions import attachments_of
+from quorate_office import terms
 from quorate_office.code_count import begin_count
 from quorate_office.election_toml import Table, read_attachment, write_attachments
 from quorate_office.elections.refusals import EndPassedError, Refused
@@ -40,7 +41,7 @@ from quorate_office.roll.electorates import writing
 from quorate_office.roll.electorates.secret import make_secret, note_announced, stored_ids
 from quorate_office.roll.electorates.upkeep import drop_unannounced
 from quorate_office.roll.shares.units import settled_unit, share_settings
-from quorate_office.roll.shares.weighting import state_weighting, with_list_unit
+from quorate_office.roll.shares.weighting import with_list_unit
 from quorate_office.roll.voter_counts import count_weights
 from quorate_office.sealed.election_files import save_election
 from quorate_office.sealed.setups import is_taken
@@ -71,6 +72,18 @@ def draft_or_empty(client: Client, name: str) -> Draft:
         return Draft()
 
 
+def settled_draft(client: Client, folder: Path, draft: Draft) -> Draft:
+    """Return a stored draft as it would open. One of an older version gets today's defaults."""
+    if not draft.name:
+        return draft
+    written = terms.settle(client, folder, terms.of_draft(draft.name, definition_of(draft)))
+    settled = Draft()
+    settled.CopyFrom(draft)
+    settled.definition = to_json(written.definition.as_json())
+    settled.definition_hash = hash_of(written.definition)
+    return settled
+
+
 def election_or_empty(client: Client, name: str) -> Election:
     """Return an election, or one without a name if there is none."""
     try:
@@ -98,6 +111,15 @@ def require_future_end(client: Client, definition: Definition) -> None:
     if ends <= client.cluster_clock():
         problem = f"ends ({ends:%Y-%m-%dT%H:%M:%SZ}) has passed, so nobody could vote"
         raise EndPassedError(Message(f"{problem}; nothing was sent", code="end-passed"))
+
+
+def require_weighting(client: Client, folder: Path, definition: Definition) -> None:
+    """Raise LocalError if its voters have unequal weights, and it does not say how they count."""
+    terms.require_weighting(definition, count_weights(client, definition.groups, folder))
+
+
+def _folder_of(codes: CodeList | None) -> Path:
+    return Path() if codes is None else codes.path.parent
 
 
 def group_sizes(directory: Directory) -> dict[str, int]:
@@ -130,6 +152,7 @@ def save_draft(
     of `codes`, by default that of the folder.
     """
     _require_one_election(written)
+    written = terms.settle(client, folder, written)
     if not written.definition.named_voters:
         return _save_definition(client, folder, written, replaces)
     if codes is None:
@@ -147,9 +170,6 @@ def _save_definition(
 ) -> SavedDraft:
     validation.answer_order(written.definition.questions)  # also if this draft is there already
     require_future_end(client, written.definition)
-    if written.ignores_weights:
-        weights = count_weights(client, written.definition.groups, folder)
-        written = state_weighting(written, weights)
     written = with_list_unit(written, lambda: codes_in(folder))
     name = written.name
     definition = written.definition
@@ -194,16 +214,23 @@ def announce(  # noqa: PLR0913 - a draft, and what its electorate needs
     progress: writing.Progress | None = None,
     seen_voters: Collection[str] | None = None,
 ) -> ActionResult:
-    """Announce the draft whose hash the officer has seen, unless somebody has just done that.
+    """Announce the `settled_draft` whose hash the officer has seen, unless that is done.
 
     A draft with an electorate needs `codes`, whose store gets the secret. The hash does not cover
     named voters, so `seen_voters` has the login ids that the officer has seen. Raises LocalError.
     """
-    draft = draft_or_empty(client, name)
-    if draft.name:
-        require_candidates(definition_of(draft).questions)
-        if share_settings(codes).is_changing and definition_of(draft).uses_weights:
+    stored = draft_or_empty(client, name)
+    if stored.name:
+        draft = settled_draft(client, _folder_of(codes), stored)
+        if draft.definition_hash != seen:
+            return ActionResult(ActionOutcome.DRAFT_CHANGED)
+        definition = definition_of(draft)
+        require_candidates(definition.questions)
+        require_weighting(client, _folder_of(codes), definition)
+        if share_settings(codes).is_changing and definition.uses_weights:
             settled_unit(codes)  # raises while the unit of the members' shares is being changed
+        if draft != stored:  # if this is refused, so is the announcement below
+            client.put_draft(name, definition, replaces=stored.definition_hash)
     if codes is not None and _has_electorate(client, name, seen):
         with intents.changing(client, codes):
             drop_unannounced(client, codes)
@@ -310,7 +337,10 @@ class Progress(NamedTuple):
 
 
 def progress(client: Client, written: WrittenElection) -> Progress:
-    """Return how far `create` has come. Raises Refused if another election has the name."""
+    """Return how far `create` has come with an election whose terms are settled.
+
+    Raises Refused if another election has the name.
+    """
     wanted_hash = hash_of(written.definition)
     election = election_or_empty(client, written.name)
     if election.definition_hash == wanted_hash:
@@ -336,11 +366,13 @@ def create(
     warnings. An election with an electorate needs `codes`. Raises Refused and LocalError.
     """
     _require_one_election(written)
+    written = terms.settle(client, _folder_of(codes), written)
     so_far = progress(client, written)
     if so_far.is_announced:
         return _DONE
     if so_far.is_blocked:
         return ActionResult(ActionOutcome.DRAFT_CHANGED)
+    require_weighting(client, _folder_of(codes), written.definition)  # before it leaves a draft
     members = list[Member]()
     if written.definition.named_voters:
         members = named_voters.resolve(client, codes, written.voters)

@@ -42,6 +42,7 @@ from quorate_office.roll.named_voters import require_election_voters
 from quorate_office.sealed.election_files import file_for, load_setup
 from quorate_office.sealed.restored import REASON
 from quorate_office.sealed.set_definitions import read_definitions
+from quorate_office.terms import inherit
 from quorate_proto.signing.confusables import MAX_NAME_BYTES
 from quorate_proto.signing.encoding import from_json
 from quorate_proto.v1.election_pb2 import Election
@@ -130,7 +131,7 @@ def hold_again(client: Client, folder: Path, name: str) -> Repeat:
     with MailQueue.open(folder) as queue:
         queue.set_words(repeat.name, Kind.INVITATION, subject[:MAX_SUBJECT_CHARS], text)
     terms = None if sealed is None else sealed_terms(sealed.definition)
-    _save(client, folder, replace(written, name=repeat.name, sealed=terms))
+    _save(client, folder, inherit(client, folder, replace(written, name=repeat.name, sealed=terms)))
     return repeat
 
 

@@ -23,7 +23,6 @@ from quorate_counting.result import Result
 from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.letters.wording import Wording
 from quorate_office.refusal import require_reviewed
-from quorate_office.roll.shares.weighting import with_one_vote_each
 from quorate_record.formats.definition import Definition as SealedDefinition
 
 
@@ -97,8 +96,6 @@ def plan_runoff(  # noqa: PLR0913 - what an officer may choose
     questions = runoff_questions(publication.counted, data_format)
     ends_us = validation.timestamp(ends, "ends").ToMicroseconds()
     definition = replace(first, title=title, questions=questions, opens_us=0, ends_us=ends_us)
-    if first.states_weighting and not definition.states_weighting:  # no warning about weights
-        definition = with_one_vote_each(definition)
     terms = None
     if sealed is not None:
         definition = _with_sealed_settings(replace(definition, title=name), sealed.definition)

@@ -163,7 +163,7 @@ def _write_parts(
         for candidate in everybody.candidates(client, codes)
     ]
     counts = writing.count(members)
-    drafts = set_drafts.parts_to_announce(setup, written, counts)
+    drafts = set_drafts.parts_to_announce(setup, written)
     electorate_ids = [token_bytes(ID_BYTES) for _ in drafts]
     secret = None
     for electorate_id in electorate_ids:

@@ -28,11 +28,12 @@ from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates.secret import stored_ids
-from quorate_office.roll.shares.weighting import state_weighting, with_list_unit
+from quorate_office.roll.shares.weighting import with_list_unit
 from quorate_office.sealed import setups
 from quorate_office.sealed.set_definitions import read_definitions
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.sealed.signers import receipt_key_warnings
+from quorate_office.terms import require_openable
 from quorate_proto.signing.confusables import MAX_NAME_BYTES
 from quorate_proto.signing.electorate import ID_BYTES
 from quorate_proto.signing.encoding import digest, from_json
@@ -126,18 +127,10 @@ def _size(text: str) -> int:
     return len(text.encode())
 
 
-def parts_to_announce(
-    setup: SetupFolder, written: WrittenElection, voters: VoterCounts
-) -> list[WrittenElection]:
-    """Return the named parts, adapted to the members' weights as one election would be."""
-    parts = list[WrittenElection]()
-    for part in named_parts(written, Organisation.load(setup.file.parent).language):
-        if part.sealed is None:  # a sealed definition states its weighting by itself
-            weights = weights_in(voters, part.definition.groups)
-            parts.append(with_list_unit(state_weighting(part, weights), setup.codes))
-        else:
-            parts.append(with_list_unit(part, setup.codes))
-    return parts
+def parts_to_announce(setup: SetupFolder, written: WrittenElection) -> list[WrittenElection]:
+    """Return the named parts, with the unit of the members' weights."""
+    parts = named_parts(written, Organisation.load(setup.file.parent).language)
+    return [with_list_unit(part, setup.codes) for part in parts]
 
 
 def find_begun(client: Client, setup: SetupFolder, written: WrittenElection) -> ElectionSet | None:
@@ -175,7 +168,7 @@ def review(client: Client, setup: SetupFolder) -> SetReview:
     setups.require_future_end(client, setup, written)
 
     voters = Directory(client, setup.codes()).count_signed(unsigned_too=True)
-    parts = parts_to_announce(setup, written, voters)
+    parts = parts_to_announce(setup, written)
     for name in (written.name, *(part.name for part in parts)):
         if setups.is_taken(client, name) or draft_or_empty(client, name).name:
             raise _name_taken(name)
@@ -213,6 +206,10 @@ def _review_part(
     if not count:
         text = "nobody on the member list is in its groups; add members, or remove its questions"
         return PartReview(part, count, problem=Message(text, code="set-part-empty"))
+    try:
+        require_openable(part, weights)
+    except LocalError as error:
+        return PartReview(part, count, problem=message_of(error))
 
     warnings = setups.draft_warnings(client, setup, part)
     if part.sealed is None and definition.counts_by_weight:

@@ -41,6 +41,7 @@ from quorate_office.roll.credentials import Letter
 from quorate_office.roll.links import meeting_link, personal_link
 from quorate_office.sealed.set_definitions import read_definitions
 from quorate_office.sealed.setup_folder import SetupFolder
+from quorate_office.terms import with_usual_access
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import (
     ELECTION_STATE_ANNOUNCED,
@@ -560,14 +561,15 @@ def _read_election(file: Path) -> LetterElection:
             raise LocalError(f"{file}: not the definition of a sealed election: {error}") from None
     election_file = read_election_file(file)
     if election_file.sealed is None or election_file.is_set:  # a set has codes of its own
-        return LetterElection.of_plain(election_file.name, election_file.definition)
-    definition = SetupFolder(file).definition()
-    if definition is None:
+        definition = with_usual_access(election_file).definition
+        return LetterElection.of_plain(election_file.name, definition)
+    frozen = SetupFolder(file).definition()
+    if frozen is None:
         raise LocalError(
             f"{file}: letters need the election fingerprint, which `quorate election freeze` "
             "creates. To write letters with the lasting codes now, leave --election out"
         )
-    return replace(LetterElection.of_sealed(definition), name=election_file.name)
+    return replace(LetterElection.of_sealed(frozen), name=election_file.name)
 
 
 @dataclass(frozen=True, slots=True)

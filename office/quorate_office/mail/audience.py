@@ -50,6 +50,7 @@ from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates.sets import SetElectorate
 from quorate_office.roll_call import RollCall
 from quorate_office.rounds import with_rounds
+from quorate_office.terms import of_draft, with_usual_access
 from quorate_proto.signing.encoding import from_json
 from quorate_proto.v1.election_pb2 import Election
 
@@ -417,7 +418,7 @@ def _check_extended(details: ElectionDetails) -> None:
 def _planned_election(client: Client, name: str) -> LetterElection:
     """Return a notice's election. Until it is announced, it has no electorate."""
     if name.endswith(".toml"):
-        election_file = read_election_file(Path(name))
+        election_file = with_usual_access(read_election_file(Path(name)))
         return replace(
             LetterElection.of_plain(election_file.name, election_file.definition), codes=""
         )
@@ -428,7 +429,8 @@ def _planned_election(client: Client, name: str) -> LetterElection:
             described, _ = election_from_cluster(client, name)
             return described
         definition = Definition.from_json(from_json(client.get_draft(name).definition))
-        return replace(LetterElection.of_plain(name, definition), codes="")
+        settled = with_usual_access(of_draft(name, definition))
+        return replace(LetterElection.of_plain(name, settled.definition), codes="")
     require_whole_set(details.election)
     _check_open(details.election, Kind.NOTICE)
     return _describe_announced(client, details)

@@ -31,7 +31,6 @@ from quorate_common.data_format import (
     WRITE_INS_NEED_FORMAT_9,
     DataFormat,
 )
-from quorate_counting.definition import LASTING_CODES
 from quorate_counting.questions import needs_format_8, needs_format_9
 from quorate_office.elections.drafting import election_or_empty
 from quorate_office.mail.mailings import take_up_invitation
@@ -42,6 +41,7 @@ from quorate_office.meetings.votes import is_unopened
 from quorate_office.meetings.weighting import can_store_rule, follow_rule, rule_of, sorts_by_weight
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.shares.units import check_rules, with_unit_of
+from quorate_office.terms import NOTHING_CHOSEN, Chosen, settle_meeting
 from quorate_record.meetings import MAX_MEETING_VOTES, MeetingTerms, VoteDraft
 
 _PAGE_SIZE = 1000
@@ -54,12 +54,14 @@ class Changed(NamedTuple):
     withholds: bool
 
 
-def create_meeting(
+def create_meeting(  # noqa: PLR0913 - a meeting, and what its officer has chosen
     client: Client,
     codes: CodeList,
     terms: MeetingTerms,
     names: Iterable[str],
     action_id: bytes | None = None,
+    *,
+    chosen: Chosen = NOTHING_CHOSEN,
 ) -> tuple[str, Sequence[str]]:
     """Create a meeting under the first free name, unless one has its id. Raises MeetingRefused.
 
@@ -79,7 +81,7 @@ def create_meeting(
     name = next(candidates)
     while election_or_empty(client, name).name:  # a past decision has it
         name = next(candidates)
-    terms = with_unit_of(codes, terms)
+    terms = with_unit_of(codes, settle_meeting(terms, chosen))
     check_rules(terms, ())
     with creating(client, codes, terms):
         result = client.put_meeting(name, terms, act_id=action_id)
@@ -93,12 +95,6 @@ def with_access_of(old: MeetingTerms, terms: MeetingTerms) -> MeetingTerms:
     return replace(
         terms, codes=old.codes, audience=old.audience, officers_see_voters=old.officers_see_voters
     )
-
-
-def with_paper(terms: MeetingTerms, *, allowed: bool) -> MeetingTerms:
-    """Return a new meeting's terms. Paper needs its own list of members, so it implies `codes`."""
-    needs_codes = allowed and not terms.has_electorate
-    return replace(terms, paper=allowed, codes=LASTING_CODES if needs_codes else terms.codes)
 
 
 def allow_paper(client: Client, meeting: Meeting, *, allowed: bool = True) -> None:

@@ -10,6 +10,7 @@ from quorate_office.meetings.chairing import delete_meeting
 from quorate_office.meetings.changes import change_meeting, create_meeting
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.roll.credentials import CodeList
+from quorate_office.terms import NOTHING_CHOSEN, Chosen
 from quorate_record.meetings import MeetingTerms, VoteDraft
 
 
@@ -21,9 +22,10 @@ def copy_meeting(  # noqa: PLR0913 - those of `create_meeting`, and the original
     action_id: bytes,
     *,
     original: Meeting,
+    chosen: Chosen = NOTHING_CHOSEN,
 ) -> tuple[str, Sequence[str]]:
     """Like `create_meeting`, with the original's agenda. After a refusal there is no meeting."""
-    name, terms_warnings = create_meeting(client, codes, terms, names, action_id)
+    name, terms_warnings = create_meeting(client, codes, terms, names, action_id, chosen=chosen)
     copy = client.get_meeting(name)
     if copy.began_us:  # this call is a late repeat
         return name, ()

@@ -11,14 +11,13 @@ from pathlib import Path
 from typing import NamedTuple
 
 from quorate_client import Client, LocalError, Meeting, MeetingState, MeetingVote, NotFound
-from quorate_counting.definition import LASTING_CODES
 from quorate_office.agenda_numbers import renumbering_warning
 from quorate_office.letters.proxy_form import wording_digest
 from quorate_office.meetings import roll_calls, weighting
 from quorate_office.meetings.amendments import note_rewording
 from quorate_office.meetings.changes import change_meeting, with_access_of
 from quorate_office.meetings.codes import creating, follow_members
-from quorate_office.meetings.meeting_toml import WrittenMeeting
+from quorate_office.meetings.meeting_toml import WrittenMeeting, WrittenVote
 from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.minutes_notes import wording_of
 from quorate_office.meetings.proxy_requests import follow_meeting, standing_requests
@@ -31,6 +30,7 @@ from quorate_office.meetings.rewording import (
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.shares.units import with_unit_of
+from quorate_office.terms import settle_meeting, settle_quorum
 from quorate_record.meetings import MeetingTerms, VoteDraft
 
 _Drafts = Mapping[str, VoteDraft]
@@ -61,8 +61,9 @@ def save_meeting(
     """
     name = written.name
     folder = Path() if codes is None else codes.path.parent
+    known = find_meeting(client, name)
+    written = _settled(written, known)
     drafts = _drafts_with_exclusions(client, codes, written)
-    known = _find_meeting(client, name)
     terms = replace(written.terms, weighted=_rule_to_store(client, known, written))
     terms = with_unit_of(codes, terms) if known is None else _as_change_of(known, terms)
     if written.terms.weighted is False:
@@ -108,7 +109,25 @@ def _follow_change(
         weighting.keep_rule(client, before)
 
 
-def _find_meeting(client: Client, name: str) -> Meeting | None:
+def _settled(written: WrittenMeeting, known: Meeting | None) -> WrittenMeeting:
+    """Return the meeting with its terms settled. A vote's own quorum counts as the meeting's."""
+    terms = settle_meeting(written.terms, written.chosen, None if known is None else known.terms)
+    votes = list[WrittenVote]()
+    for name, vote in written.votes_by_name.items():
+        if vote.counts_ballots or not vote.draft.questions:
+            votes.append(vote)
+            continue
+        stored = None if known is None else known.vote(name)
+        stored_quorum = None if stored is None else stored.draft.questions[0].quorum
+        [question] = vote.draft.questions
+        quorum = settle_quorum(question.quorum, stored_quorum or terms.quorum)
+        draft = replace(vote.draft, questions=(replace(question, quorum=quorum),))
+        votes.append(vote._replace(draft=draft))
+    return written._replace(terms=terms, votes=votes)
+
+
+def find_meeting(client: Client, name: str) -> Meeting | None:
+    """Return a meeting, or None if there is none of that name."""
     try:
         return client.get_meeting(name)
     except NotFound:
@@ -147,8 +166,6 @@ def _rule_to_store(client: Client, known: Meeting | None, written: WrittenMeetin
 def _as_change_of(known: Meeting, terms: MeetingTerms) -> MeetingTerms:
     """Return a file's terms with the meeting's fixed fields. Raises LocalError if those differ."""
     old = known.terms
-    if (terms.paper or old.paper) and {terms.codes, old.codes} == {"", LASTING_CODES}:
-        terms = replace(terms, codes=old.codes)  # `paper` has implied them
     if terms != with_access_of(old, terms):
         raise LocalError(
             f"{known.name}: codes, audience and officers_see_voters cannot change; nothing was "

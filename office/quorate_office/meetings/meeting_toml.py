@@ -24,8 +24,9 @@ from quorate_office.election_toml import (
     read_toml_file,
     unnamed_warning,
 )
-from quorate_office.meetings.changes import with_paper
+from quorate_office.election_toml.keys import subtable
 from quorate_office.meetings.votes import draft_of
+from quorate_office.terms import NOTHING_CHOSEN, Chosen
 from quorate_proto.signing.confusables import legibility_error
 from quorate_record.formats.definition import SMALL_CLASS_POLICIES
 from quorate_record.meetings import ID_BYTES, MAX_PROXIES_HELD, MeetingTerms, VoteDraft
@@ -61,12 +62,12 @@ name = "agm"                       # in links and commands
 title = "Annual general meeting"
 groups = ["members"]
 # starts = 2030-03-14T19:00:00+01:00
-quorum = { at_least = "1/2", counts = "represented" }  # or "present", or "ballots"
+quorum = { at_least = "1/2" }      # present or represented; or counts = "present", or "ballots"
 max_proxies = 2                    # for each holder; 0 allows none
 self_check_in = true               # false: only at the door
 # weighted = true                  # every vote counts by weight; false: one vote each
-# codes = "election"               # a code for this meeting alone; or "lasting"
-# audience = "members"             # only members see the agenda and results; or "public"
+# codes = "lasting"                # without it: a code for this meeting alone
+# audience = "public"              # without it: only members see the agenda and results
 # officers_see_voters = true       # officers see who has voted in a secret vote
 # paper = true                     # members may vote on paper too
 # roll_call = true                 # every vote that is not secret is a roll call
@@ -106,15 +107,21 @@ class WrittenVote(NamedTuple):
     """The names of the excluded members. The draft does not have their numbers yet."""
     small: str = ""
     """What to do with the ballots of rare weights: "accept", "withhold", or "" if not stated."""
+    counts_ballots: bool = False
+    """The file says that the vote's own quorum counts ballots."""
 
 
 class WrittenMeeting(NamedTuple):
-    """A meeting's file. Its terms have a new id. `warnings` name likely mistakes in it."""
+    """A meeting's file. Its terms have a new id, and are not settled yet.
+
+    `warnings` name likely mistakes in it.
+    """
 
     name: str
     terms: MeetingTerms
     votes: Sequence[WrittenVote]
     warnings: Sequence[str] = ()
+    chosen: Chosen = NOTHING_CHOSEN
 
     @property
     def votes_by_name(self) -> dict[str, WrittenVote]:
@@ -156,7 +163,14 @@ def _parse(table: Table) -> WrittenMeeting:
             f"{election.name}: small applies to the secret votes in this file, which has none; "
             "choose again for each secret vote that you add"
         )
-    return WrittenMeeting(election.name, terms, votes, warnings)
+    is_public = table.get("audience") == PUBLIC
+    chosen = Chosen(is_public=is_public, counts_ballots=_counts_ballots(table))
+    return WrittenMeeting(election.name, terms, votes, warnings, chosen)
+
+
+def _counts_ballots(table: Table) -> bool:
+    """Return whether the table of a meeting or a vote says that its quorum counts ballots."""
+    return subtable(table, "quorum").get("counts") == "ballots"
 
 
 def _parse_terms(table: Table, definition: Definition) -> MeetingTerms:
@@ -164,7 +178,7 @@ def _parse_terms(table: Table, definition: Definition) -> MeetingTerms:
     max_proxies = _read_value(table, (), "max_proxies", 0)
     if not 0 <= max_proxies <= MAX_PROXIES_HELD:
         raise ElectionFileError(("max_proxies",), f"must be 0 to {MAX_PROXIES_HELD}")
-    terms = MeetingTerms(
+    return MeetingTerms(
         meeting_id=secrets.token_bytes(ID_BYTES),
         title=definition.title,
         groups=definition.groups,
@@ -178,8 +192,8 @@ def _parse_terms(table: Table, definition: Definition) -> MeetingTerms:
         audience=_read_either(table, "audience", MEMBERS, PUBLIC) or PUBLIC,
         officers_see_voters=_read_value(table, (), "officers_see_voters", default=False),
         roll_call=_read_value(table, (), "roll_call", default=False),
+        paper=_read_value(table, (), "paper", default=False),
     )
-    return with_paper(terms, allowed=_read_value(table, (), "paper", default=False))
 
 
 def _parse_vote(
@@ -203,7 +217,8 @@ def _parse_vote(
 
     draft = draft_of(question, title=title, secret=secret, weighted=weighted)
     draft = replace(draft, count_every_ballot=secret and small == "accept", roll_call=roll_call)
-    return WrittenVote(_as_stored(draft, place), [str(name) for name in excluded], small)
+    names = [str(name) for name in excluded]
+    return WrittenVote(_as_stored(draft, place), names, small, _counts_ballots(table))
 
 
 def _parse_question(shared: Table, table: Table, place: _Place, *, weighted: bool) -> Question:

@@ -10,15 +10,15 @@ from pathlib import Path
 
 from quorate_client import Client, Meeting, MeetingState, VoteState
 from quorate_common.sample_members import GROUP, is_practice
-from quorate_counting.definition import ELECTION_CODES, MAX_TITLE_BYTES, MEMBERS
+from quorate_counting.definition import ELECTION_CODES, MAX_TITLE_BYTES
 from quorate_counting.publishing.sentences import Translate, untranslated
 from quorate_counting.rules import MORE_THAN_HALF, Quorum
 from quorate_office.elections import manage, practice
 from quorate_office.mail import Mailer
 from quorate_office.meetings.chairing import delete_meeting, end_meeting
 from quorate_office.meetings.changes import change_meeting, create_meeting
-from quorate_office.meetings.weighting import can_store_rule
 from quorate_office.roll.credentials import CODES_FILE, codes_in, open_codes
+from quorate_office.terms import Chosen
 from quorate_record.meetings import ID_BYTES, MeetingTerms, VoteDraft
 
 _REHEARSAL_NAME = re.compile(r"rehearsal-[0-9a-f]{6}")
@@ -36,10 +36,9 @@ def rehearse(
 
     title = gettext("Rehearsal: %(title)s") % {"title": original.terms.title}
     terms = _copy_terms(original.terms, sha256(action_id).digest()[:ID_BYTES], title)
-    if can_store_rule(client):  # Nobody but the sample members shall come across the copy.
-        terms = replace(terms, codes=ELECTION_CODES, audience=MEMBERS)
     copy_name = f"rehearsal-{terms.meeting_id.hex()[:6]}"
-    create_meeting(client, open_codes(folder / CODES_FILE), terms, [copy_name])
+    chosen = Chosen(counts_ballots=True)  # the quorum counts as the real meeting's does
+    create_meeting(client, open_codes(folder / CODES_FILE), terms, [copy_name], chosen=chosen)
 
     # The end of an item's name gives it its number; see `agenda_numbers`.
     drafts = {
@@ -58,6 +57,7 @@ def _copy_terms(terms: MeetingTerms, meeting_id: bytes, title: str) -> MeetingTe
         meeting_id=meeting_id,
         title=title.encode()[:MAX_TITLE_BYTES].decode(errors="ignore").rstrip(),
         groups=(GROUP,),
+        codes=ELECTION_CODES,
         quorum=_within_reach(terms.quorum),
         starts_us=0,
         charter=b"",

@@ -4,8 +4,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field
 
 from quorate_client import Client, Meeting, VoteState
-from quorate_counting.definition import ELECTION_CODES
-from quorate_office.meetings import weighting
+from quorate_counting.definition import LASTING_CODES
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates.export import read_link
 
@@ -45,15 +44,10 @@ def read_settings_overview(
     client = directory.client
     is_new = meeting is None
     has_weights = directory.counts(groups).is_weighted
-    is_weighting_relevant = has_weights or has_rule
-    # Both the rule of weighting and the settings of access need data format 6.
-    has_format_6 = False
-    if is_new or is_weighting_relevant:
-        has_format_6 = weighting.can_store_rule(client)
     return SettingsOverview(
         has_weights=has_weights,
-        asks_weighting=is_weighting_relevant and has_format_6,
-        asks_access=is_new and has_format_6,
+        asks_weighting=has_weights or has_rule,
+        asks_access=is_new,
         uses_lasting=is_new and _uses_lasting_codes(client),
         auditors_links=_read_auditors_links(client, meeting, site) if meeting else [],
     )
@@ -61,7 +55,7 @@ def read_settings_overview(
 
 def _uses_lasting_codes(client: Client) -> bool:
     for summary in client.list_meetings():
-        if client.get_meeting(summary.name).terms.codes != ELECTION_CODES:
+        if client.get_meeting(summary.name).terms.codes == LASTING_CODES:
             return True
     return False
 

@@ -43,6 +43,7 @@ from quorate_office.sealed.election_files import load_setup
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.store.released import Documents
 from quorate_office.store.schema.documents import ELECTION_FILES
+from quorate_office.terms import of_draft
 
 KEPT_AFTER_REMOVAL = timedelta(days=30)
 """An election that is annulled before its first ballot is removed, and usually held again."""
@@ -174,7 +175,7 @@ def _read_draft(directory: Directory, name: str) -> Ballot | None:
     if definition.named_voters:
         voters = named_voters.draft_voters(directory.client, directory.codes, name)
     logins = [LoginId(member.login_id) for member in voters]
-    written = WrittenElection(name, definition, voters=logins)
+    written = replace(of_draft(name, definition), voters=logins)
     return _of_draft(written, voters, partial(_save_draft, directory, written))
 
 

@@ -1,9 +1,9 @@
-"""Freezing the roll for a sealed election, and announcing it.
+"""Fixing the voters of a sealed election, and announcing it.
 
 An officer who holds the key does both with `announce`. With trustees, `freeze` comes first, and
 they sign in between. `review` and `review_freeze` return what the officer should see beforehand.
-An election with an electorate (its own list of voters) writes that in place of the freeze, so the
-roll can still be changed.
+To freeze is to write the election's electorate (its own list of voters) and its definition. An
+older setup may have frozen the roll itself instead, and is announced as it is.
 
 The rules of `setups` apply. Every step first looks at what is done, so it can be repeated after a
 kill at any point. Everything here raises LocalError, and what the client raises.
@@ -37,13 +37,14 @@ from quorate_office.roll.electorates import writing
 from quorate_office.roll.electorates.secret import make_secret, read_token_of, require_secret
 from quorate_office.roll.electorates.upkeep import follow_roll
 from quorate_office.roll.electorates.writing import Progress
-from quorate_office.roll.voter_counts import count_voters
+from quorate_office.roll.voter_counts import count_voters, count_weights
 from quorate_office.sealed import setups
-from quorate_office.sealed.actions import MAX_ATTEMPTS, await_signatures
+from quorate_office.sealed.actions import await_signatures
 from quorate_office.sealed.election_key import ElectionKey, unlock_file
 from quorate_office.sealed.passphrase import forget_passphrases
 from quorate_office.sealed.setup_folder import SetupFolder, Step, missing_keys, setup_status
 from quorate_office.sealed.signers import receipt_key_warnings
+from quorate_office.terms import require_openable
 from quorate_proto.signing.encoding import digest
 from quorate_record.crypto.trustee_keys import derive_keys
 from quorate_record.formats.definition import ID_BYTES, Definition, data_format_of, needs_weights
@@ -108,10 +109,9 @@ def announce(  # noqa: PLR0913 - the officer's answers
             else:
                 key = saved_key(setup)
             with key.unlock(passphrase) as officer:
-                definition, result = _freeze(client, setup, held_election, officer, progress)
-                if result.outcome == ActionOutcome.DONE:
-                    accepts, checked = sign(officer, definition)
-                    result = _submit(client, setup, definition, accepts, checked)
+                definition = _freeze(client, setup, held_election, officer, progress)
+                accepts, checked = sign(officer, definition)
+                result = _submit(client, setup, definition, accepts, checked)
     if result.outcome != ActionOutcome.DONE:
         return Announcement(result, definition)
     # Codes may have been replaced since an earlier attempt wrote the electorate.
@@ -173,7 +173,7 @@ def make_key(client: Client, setup: SetupFolder, passphrase: str) -> KeyFile:
 def freeze(
     client: Client, setup: SetupFolder, *, seen: str | None = None, progress: Progress | None = None
 ) -> ActionResult:
-    """Freeze the roll, and write the definition for the trustees. Raises NotDone without keys."""
+    """Fix the voters, and write the definition for the trustees. Raises NotDone without keys."""
     with setup.locked():
         written = _check_freeze(client, setup)
         if written is None:
@@ -182,8 +182,8 @@ def freeze(
             return ActionResult(ActionOutcome.DRAFT_CHANGED)
         if setups.is_taken(client, written.name):
             return ActionResult(ActionOutcome.NAME_TAKEN)
-        _, result = _freeze(client, setup, written, progress=progress)
-        return result
+        _freeze(client, setup, written, progress=progress)
+        return setups.DONE
 
 
 def review_freeze(client: Client, setup: SetupFolder) -> Review:
@@ -256,15 +256,14 @@ def _check(client: Client, setup: SetupFolder) -> tuple[Definition, WrittenElect
         return setups.require_definition(setup), None
     if frozen is not None and _is_of_another_election(client, frozen, written):
         setup.clear()
+        written, _ = setup.election()  # without the other election's terms
     elif frozen is not None and _describes(client, frozen, written):
         if _names_other_voters(client, setup, frozen, written):
             raise _changed_after_freeze(setup)
         return frozen, written
     elif frozen is not None and not setups.is_announced(client, frozen):
         raise _changed_after_freeze(setup)
-    setups.require_future_end(client, setup, written)
-    require_candidates(written.definition.questions)
-    _require_https(setup, written.definition.groups)
+    _require_ready(client, setup, written)
     if setups.is_taken(client, written.name):
         raise local_error(
             f"there is an election named {written.name} already; choose another name",
@@ -300,16 +299,23 @@ def _check_freeze(client: Client, setup: SetupFolder) -> WrittenElection | None:
     written, terms = setup.election()
     if terms.key_holder:
         first = setups.command("announce", setup)
-        raise LocalError(f"{setup.file}: this freezes the roll too: {first}")
+        raise LocalError(f"{setup.file}: this fixes the voters too: {first}")
     if missing := missing_keys(_current_draft(setup), setup):
         raise NotDone(
             f"the keys of {setups.join_names(missing)} are not beside {setup.file}: "
             + setups.hint(setup, f"quorate trustee new {setup.draft_file.name}")
         )
-    setups.require_future_end(client, setup, written)
-    require_candidates(written.definition.questions)
-    _require_https(setup, written.definition.groups)
+    _require_ready(client, setup, written)
     return written
+
+
+def _require_ready(client: Client, setup: SetupFolder, written: WrittenElection) -> None:
+    """Run the guards that come before the voters are fixed."""
+    definition = written.definition
+    setups.require_future_end(client, setup, written)
+    require_candidates(definition.questions)
+    require_openable(written, count_weights(client, definition.groups, setup.file.parent))
+    _require_https(setup, definition.groups)
 
 
 def _require_https(setup: SetupFolder, groups: Sequence[str]) -> None:
@@ -405,35 +411,20 @@ def _freeze(
     written: WrittenElection,
     officer: session.TrusteeSession | None = None,
     progress: Progress | None = None,
-) -> tuple[Definition, ActionResult]:
-    """Freeze the roll and write the definition, unless that is done."""
+) -> Definition:
+    """Write the electorate and the definition, unless that is done."""
     if (definition := setup.definition()) is not None:
-        return definition, setups.DONE
+        return definition
     if officer is not None:
         name = client.officer_name()
         setup.write_draft(written.name, (name,))
         public = PublicKeys(officer.election_id, officer.keys.public(name))
         setup.put(setup.own_keys_file, public.written)
-    has_electorate = written.definition.has_electorate(sealed=True)
-    if has_electorate:
-        definition = _write_electorate(client, setup, written, progress)
-    else:
-        definition = _define(client, setup, written)
-        setups.drop_electorate(client, setup, definition.election_id)  # the file had one before
-    for content in written.attachments.values():  # the nodes keep them while the roll is frozen
+    definition = _write_electorate(client, setup, written, progress)
+    for content in written.attachments.values():
         client.put_attachment(content)
-    if has_electorate:
-        setup.put(setup.definition_file, definition.written)
-        return definition, setups.DONE
-    result = client.freeze_roll(definition)
-    for _ in range(MAX_ATTEMPTS - 1):
-        if result.outcome != ActionOutcome.ROLL_DIFFERS:
-            break
-        definition = _define(client, setup, written)  # the roll has changed since it was read
-        result = client.freeze_roll(definition)
-    if result.outcome == ActionOutcome.DONE:
-        setup.put(setup.definition_file, definition.written)
-    return definition, result
+    setup.put(setup.definition_file, definition.written)
+    return definition
 
 
 def _write_electorate(
@@ -465,7 +456,7 @@ def _rules(written: WrittenElection) -> writing.Rules:
     plain = written.definition
     return writing.Rules(
         groups=plain.groups,
-        kind=plain.codes or LASTING_CODES,
+        kind=plain.codes,
         is_sealed=True,
         is_named=plain.named_voters,
     )
@@ -498,14 +489,8 @@ def _count(client: Client, setup: SetupFolder, written: WrittenElection) -> Vote
     return count_voters(client, setup.file.parent)
 
 
-def _define(client: Client, setup: SetupFolder, written: WrittenElection) -> Definition:
-    """Build the definition from the roll as it is now, or as it was frozen for this setup."""
-    draft = _current_draft(setup)
-    return client.define_sealed(written, draft.election_id, setup.keys(draft))
-
-
 def _preview(client: Client, setup: SetupFolder, written: WrittenElection) -> Definition:
-    """Like `_define`, without reading the roll."""
+    """Return the definition that `_freeze` would write, without its electorate."""
     draft = _current_draft(setup)
     voters = _count(client, setup, written)
     return client.define_sealed(written, draft.election_id, setup.keys(draft), voters=voters)

@@ -33,6 +33,7 @@ from quorate_office.store.locks import is_shared, lease
 from quorate_office.store.released import Documents
 from quorate_office.store.schema.documents import ELECTION_FILES, SETUPS, TRUSTEE_LINKS
 from quorate_office.store.schema.table import Table, is_document
+from quorate_office.terms import settle_file
 from quorate_record.formats.definition import ID_BYTES, Definition, Trustee
 from quorate_record.formats.setup import (
     Accept,
@@ -124,11 +125,11 @@ class SetupFolder:
             yield
 
     def written(self) -> WrittenElection:
-        """Read the file of a sealed election, or of any set. Raises LocalError."""
+        """Read a sealed election or any set, and settle its terms. Raises LocalError."""
         written = read_election_file(self.file)
         if written.sealed is None and not written.is_set:
             raise self._not_sealed()
-        return with_list_unit(written, self.codes)
+        return with_list_unit(settle_file(written, self.definition()), self.codes)
 
     def election(self) -> tuple[WrittenElection, SealedTerms]:
         """Read the election's file. Raises LocalError, also if its ballots are not sealed."""

@@ -39,7 +39,6 @@ from quorate_office.roll import named_voters
 from quorate_office.roll.directory import Member
 from quorate_office.roll.electorates.secret import stored_ids
 from quorate_office.roll.electorates.writing import abandon, is_written
-from quorate_office.roll.shares.weighting import state_weighting
 from quorate_office.roll.voter_counts import count_weights
 from quorate_office.sealed.election_key import Backup, ElectionKey, WantedKey, foreign_backup
 from quorate_office.sealed.key_records import record_abandoned
@@ -289,7 +288,7 @@ def draft_warnings(client: Client, setup: SetupFolder, written: WrittenElection)
         weights = Counter(member.weight for member in named_members(client, setup, written))
     else:
         weights = count_weights(client, written.definition.groups, setup.file.parent)
-    definition = state_weighting(written, weights).definition
+    definition = written.definition
     warnings = [
         Message(pitfall.text, pitfall.code, **pitfall.params)
         for pitfall in find_pitfalls(definition, weights)

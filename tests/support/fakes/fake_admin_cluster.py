@@ -306,6 +306,8 @@ class OfficeStandIn:
 class _Threaded:
     """The synchronous `Client` of an `OfficeStandIn`, for code that runs in worker threads."""
 
+    is_lab = True
+
     def __init__(self, cluster: OfficeStandIn) -> None:
         self._cluster = cluster
 

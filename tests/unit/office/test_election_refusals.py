@@ -45,6 +45,7 @@ def client_with(definition=AGM, **fields):
     client.find_set.return_value = None
     client.get_undecided.return_value = []
     client.list_meetings.return_value = []
+    client.get_roll_log.return_value = []
     return client
 
 

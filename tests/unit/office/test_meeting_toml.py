@@ -7,6 +7,7 @@ import pytest
 from quorate_client import LocalError
 from quorate_counting.rules import Quorum, Threshold
 from quorate_office.meetings.meeting_toml import EXAMPLE, read_meeting_file
+from quorate_office.terms import settle_meeting
 
 
 def read(tmp_path, text):
@@ -15,7 +16,8 @@ def read(tmp_path, text):
 
 
 def test_each_question_of_the_example_is_a_vote_without_a_quorum_of_its_own(tmp_path):
-    name, terms, votes, _ = read(tmp_path, EXAMPLE.replace("# excluded", "excluded"))
+    name, terms, votes, _, chosen = read(tmp_path, EXAMPLE.replace("# excluded", "excluded"))
+    terms = settle_meeting(terms, chosen)
     assert (name, terms.groups, terms.max_proxies) == ("agm", ("members",), 2)
     assert terms.quorum == Quorum(Threshold(1, 2), counts="represented")
     assert [vote.draft.secret for vote in votes] == [False, False, True]
@@ -29,14 +31,17 @@ def test_a_vote_can_override_what_the_file_does_with_rare_weights(tmp_path):
     assert not read(tmp_path, f'{text}small = "withhold"').votes[2].draft.count_every_ballot
 
 
-def test_a_meeting_has_its_own_members_only_if_the_file_says_so(tmp_path):
-    assert not read(tmp_path, EXAMPLE).terms.has_electorate
-    terms = read(tmp_path, re.sub("(?m)^# (?=codes|audience|officers)", "", EXAMPLE)).terms
-    assert (terms.codes, terms.audience, terms.officers_see_voters) == ("election", "members", True)
+def test_a_meeting_is_for_members_with_its_own_codes_unless_the_file_says_otherwise(tmp_path):
+    silent = read(tmp_path, EXAMPLE)
+    terms = settle_meeting(silent.terms, silent.chosen)
+    assert (terms.codes, terms.audience) == ("election", "members")
+    stated = read(tmp_path, re.sub("(?m)^# (?=codes|audience|officers)", "", EXAMPLE))
+    terms = settle_meeting(stated.terms, stated.chosen)
+    assert (terms.codes, terms.audience, terms.officers_see_voters) == ("lasting", "public", True)
 
 
 def test_a_meeting_needs_no_prepared_vote(tmp_path):
-    _, terms, votes, _ = read(tmp_path, 'name = "agm"\ngroups = ["members"]')
+    _, terms, votes, *_ = read(tmp_path, 'name = "agm"\ngroups = ["members"]')
     assert (terms.title, terms.quorum, votes) == ("agm", None, [])
 
 
@@ -45,8 +50,8 @@ def test_a_meeting_needs_no_prepared_vote(tmp_path):
     [
         ("max_proxies = 2", "max_proxy = 2", r"line 6: max_proxy.*max_proxies"),
         ("max_proxies = 2", "max_proxies = 101", r"line 6: max_proxies: must be 0 to 100"),
-        ('# codes = "election"', 'codes = "own"', r'line 9: codes.*must be "election" or "last'),
-        ('"represented"', '"there"', r"line 5: quorum, counts"),
+        ('# codes = "lasting"', 'codes = "own"', r'line 9: codes.*must be "election" or "last'),
+        ('at_least = "1/2" }', 'at_least = "1/2", counts = "there" }', r"line 5: quorum, counts"),
         ('of = "present"', 'of = "here"', r"line 25: question 2, majority, of"),
         ("secret = true", 'secret = "yes"', r"line 34: question 3, secret.*true or false"),
         ("secret = true", "sealed = true", r"line 34: question 3, sealed.*secret = true"),

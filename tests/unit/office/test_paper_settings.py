@@ -5,7 +5,6 @@ from pathlib import Path
 import pytest
 
 from quorate_client import LocalError
-from quorate_counting.definition import LASTING_CODES
 from quorate_office.election_toml import format_election_file, read_election_file
 from quorate_office.meetings.meeting_toml import read_meeting_file
 
@@ -49,10 +48,10 @@ def test_a_wrong_setting_is_explained(tmp_path, settings, question, error):
         read_election_file(file_with(tmp_path, PLAIN + settings, question))
 
 
-def test_meeting_with_paper_gets_its_own_electorate(tmp_path):
+def test_meeting_may_have_paper_a_roll_call_and_a_double_majority(tmp_path):
     question = 'roll_call = true\nmajority = { by = "both" }'
     meeting = read_meeting_file(file_with(tmp_path, "paper = true\nweighted = true", question))
-    assert (meeting.terms.paper, meeting.terms.codes) == (True, LASTING_CODES)
+    assert meeting.terms.paper
     assert meeting.votes[0].draft.roll_call
     assert meeting.votes[0].draft.questions[0].heads_majority
 

@@ -79,14 +79,6 @@ def test_a_run_off_inherits_codes_and_audience(tmp_path: Path, is_sealed: bool) 
     assert written.items() >= (settings | {"audience": "members"}).items()
 
 
-def test_a_run_off_does_not_warn_of_weights_that_only_another_question_used() -> None:
-    first = first_round(25, 45, 30)
-    questions = (replace(CHAIR, id="other", weighted=True), replace(NEEDS_HALF, weighted=None))
-    first = replace(first, definition=replace(first.definition, questions=questions))
-    [question] = plan_runoff(first, name="again", ends=ENDS).definition.questions
-    assert question.weighted is False
-
-
 @pytest.mark.parametrize(
     ("method", "votes", "fields", "choices", "then"),
     [

@@ -26,17 +26,11 @@ VOTERS = {"voters": ["Ann Archer", {"login": "Ben Bold (2)"}]}
 
 
 @pytest.mark.parametrize(
-    ("settings", "audience"),
-    [
-        (VOTERS, "members"),
-        (GROUPS | {"roll_call": True}, "members"),
-        (GROUPS | {"close_when_all_voted": True}, "public"),
-    ],
+    "settings", [VOTERS, GROUPS | {"roll_call": True}, GROUPS | {"close_when_all_voted": True}]
 )
-def test_each_setting_implies_an_electorate_with_its_own_codes(settings, audience):
+def test_each_setting_implies_an_electorate_with_its_own_codes(settings):
     definition = parse_election_table(ORDINARY | settings).definition
     assert definition.codes == "election"
-    assert definition.audience == audience
 
 
 def test_secret_ballot_may_name_its_voters():
@@ -44,7 +38,6 @@ def test_secret_ballot_may_name_its_voters():
     assert written.sealed.key_holder
     assert written.definition.groups == ()
     assert written.definition.codes == "election"
-    assert written.definition.audience == "members"
 
 
 def test_settings_that_are_false_imply_nothing():

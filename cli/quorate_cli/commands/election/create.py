@@ -13,7 +13,7 @@ from quorate_cli.options.actions import (
     require_done,
     retry_hint,
 )
-from quorate_cli.options.codes import CodesOption, load_codes, warn_if_empty
+from quorate_cli.options.codes import CodesOption, load_codes, require_code_list
 from quorate_cli.options.common import (
     EndOption,
     ForOption,
@@ -26,6 +26,7 @@ from quorate_cli.options.common import (
     request_id,
     with_settings,
 )
+from quorate_cli.options.meeting import officer_folder
 from quorate_cli.options.prompts import (
     VoterKeyOption,
     VoterOption,
@@ -51,12 +52,16 @@ from quorate_client import (
     WrittenElection,
     validation,
 )
-from quorate_counting.definition import Definition
+from quorate_counting.definition import LASTING_CODES, Definition
 from quorate_counting.pitfalls import find_pitfalls
 from quorate_counting.questions import Question
-from quorate_office.election_toml.voters import with_implied_settings
+from quorate_office import terms
 from quorate_office.elections import drafting
-from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.voter_counts import count_weights
+
+_OFFICERS_OPTIONS = (
+    "--member, --roll-call, --close-when-all-voted, --lasting-codes, --weighted and --one-vote-each"
+)
 
 
 @with_settings
@@ -98,6 +103,22 @@ def create(  # noqa: PLR0913 - an election has that many properties
     close_when_all_voted: Annotated[
         bool, typer.Option("--close-when-all-voted", help="Close with the last voter's ballot.")
     ] = False,
+    weighted: Annotated[
+        bool | None,
+        typer.Option(
+            "--weighted/--one-vote-each",
+            help="Count by the members' weights, or by heads. Required if their weights differ.",
+        ),
+    ] = None,
+    lasting_codes: Annotated[
+        bool,
+        typer.Option(
+            "--lasting-codes", help="Members vote with their lasting codes, not new ones."
+        ),
+    ] = False,
+    public: Annotated[
+        bool, typer.Option("--public", help="Anybody may read the election and its result.")
+    ] = False,
     codes: CodesOption = None,
     voter: VoterOption = None,
     key: VoterKeyOption = None,
@@ -113,8 +134,10 @@ def create(  # noqa: PLR0913 - an election has that many properties
 
     For the registrar, and for voters allowed by `quorate election creators`. For several questions,
     rankings or other rules, use `quorate election draft`. You are asked to confirm if something
-    looks like a typo, such as a group with no members. --member, --roll-call and
-    --close-when-all-voted are for the registrar, and give the election its own codes.
+    looks like a typo, such as a group with no members.
+
+    Among imported members, the registrar's election has a fixed list of voters and its own codes,
+    and only members can read it. A voter's election is public, and has only --group and --choice.
 
     Example: quorate election create lunch --group students --choice pizza --choice soup --for 10m
     """
@@ -132,24 +155,37 @@ def create(  # noqa: PLR0913 - an election has that many properties
             ends = future_end_time(client, end, duration)
         question = Question("q1", name, tuple(choice), "plurality")
         ends_us = validation.timestamp(ends, "end").ToMicroseconds()
+        needs_codes = bool(member) or roll_call or close_when_all_voted
+        usual_codes = terms.USUAL_CODES if needs_codes else ""
         definition = Definition(
             name,
             (question,),
             tuple(sorted(group or ())),
             ends_us,
+            weighted=bool(weighted),
+            codes=LASTING_CODES if lasting_codes else usual_codes,
             named_voters=bool(member),
             roll_call=roll_call,
             close_when_all_voted=close_when_all_voted,
         )
-        written = WrittenElection(name, with_implied_settings(definition), voters=member or ())
-        code_list = _codes_for(written, voter_key, codes)
+        written = WrittenElection(
+            name,
+            definition,
+            ignores_weights=weighted is False,
+            voters=member or (),
+            is_public=public,
+        )
         if voter_key is None:
             if repeated_id is not None:
                 raise typer.BadParameter(
                     "officers need no --request-id here: repeat the command with the same --end"
                 )
-            outcome = _create_as_officer(client, settings, written, ends, code_list, yes=yes)
+            outcome = _create_as_officer(client, settings, written, ends, codes, yes=yes)
         else:
+            if definition.codes or weighted is not None:
+                raise typer.BadParameter(
+                    f"{_OFFICERS_OPTIONS} are for the registrar; leave out --as"
+                )
             if repeated_id is None:
                 _confirm_warnings(client, written, voter_key, yes=yes)
             outcome = _create_as_voter(client, settings, written, ends, voter_key, repeated_id)
@@ -164,21 +200,6 @@ def create(  # noqa: PLR0913 - an election has that many properties
             console.print_result(document, message, as_json=settings.json)
             return
         _await_result(client, settings, document, message)
-
-
-def _codes_for(
-    written: WrittenElection, voter_key: VoterKey | None, codes_file: Path | None
-) -> CodeList | None:
-    """Return the code list if the election has an electorate, which only an officer can give it."""
-    if not written.definition.codes:
-        return None
-    if voter_key is not None:
-        raise typer.BadParameter(
-            "--member, --roll-call and --close-when-all-voted are for the registrar; leave out --as"
-        )
-    code_list = load_codes(codes_file)
-    warn_if_empty(code_list)
-    return code_list
 
 
 def _confirm_warnings(
@@ -223,16 +244,22 @@ def _create_as_officer(  # noqa: PLR0913 - an election, and where its codes go
     settings: Settings,
     written: WrittenElection,
     ends: datetime,
-    codes: CodeList | None,
+    codes_file: Path | None,
     *,
     yes: bool,
 ) -> str:
     """Draft and announce the election. A repeated command resumes where it stopped."""
     name = written.name
+    folder = officer_folder(codes_file)
+    written = terms.settle(client, folder, written)
     definition = written.definition
     so_far = progress_of(settings, client, written)
     if so_far.is_announced:
         return "CREATED"
+    codes = load_codes(codes_file) if definition.codes else None
+    require_code_list(client, codes, definition.codes)
+    weights = count_weights(client, definition.groups, folder)
+    terms.require_weighting(definition, weights, "give --weighted or --one-vote-each")
     had_warnings = False
     if not so_far.is_drafted:
         had_warnings = _confirm_warnings(client, written, None, yes=yes)
@@ -240,13 +267,7 @@ def _create_as_officer(  # noqa: PLR0913 - an election, and where its codes go
         print_warnings([*pitfalls, "such rules need a file: quorate election draft --example"])
 
     # The command that finishes an interrupted run. It needs the same end, so --for will not do.
-    options = [f"--group={group}" for group in definition.groups]
-    options += [f"--choice={choice}" for choice in definition.questions[0].choices]
-    options += [f"--member={member}" for member in written.voters]
-    if definition.roll_call:
-        options.append("--roll-call")
-    if definition.close_when_all_voted:
-        options.append("--close-when-all-voted")
+    options = _options_of(written)
     if codes is not None:
         options += ["--codes", str(codes.path)]
     options += ["--end", format_iso(ends)]
@@ -256,6 +277,23 @@ def _create_as_officer(  # noqa: PLR0913 - an election, and where its codes go
     with retry_hint(settings, ["election", "list"], "election", "create", *again):
         require_done(drafting.create(client, written, codes=codes))
     return "CREATED"
+
+
+def _options_of(written: WrittenElection) -> list[str]:
+    """Return the options that describe an election, apart from its end."""
+    definition = written.definition
+    options = [f"--group={group}" for group in definition.groups]
+    options += [f"--choice={choice}" for choice in definition.questions[0].choices]
+    options += [f"--member={member}" for member in written.voters]
+    flags = {
+        "--roll-call": definition.roll_call,
+        "--close-when-all-voted": definition.close_when_all_voted,
+        "--weighted": definition.weighted,
+        "--one-vote-each": written.ignores_weights,
+        "--lasting-codes": definition.codes == LASTING_CODES,
+        "--public": written.is_public,
+    }
+    return options + [flag for flag, is_given in flags.items() if is_given]
 
 
 def progress_of(settings: Settings, client: Client, written: WrittenElection) -> drafting.Progress:

@@ -18,7 +18,7 @@ from quorate_cli.options.actions import (
     require_done,
     retry_hint,
 )
-from quorate_cli.options.codes import CodesOption, load_codes
+from quorate_cli.options.codes import CodesOption, load_codes, require_code_list
 from quorate_cli.options.common import (
     EndOption,
     ForOption,
@@ -194,7 +194,13 @@ def runoff(  # noqa: PLR0913 - an election has that many properties
         require_available(client.get_results(name))
         language = document_language(officer_folder(codes))
         planned = decisions.plan_runoff(
-            client, name, ends=ends, name=new_name or "", title=title or "", language=language
+            client,
+            name,
+            ends=ends,
+            name=new_name or "",
+            title=title or "",
+            language=language,
+            folder=officer_folder(codes),
         )
         if planned.sealed is None and output is None:
             has_electorate = planned.definition.has_electorate(sealed=False)
@@ -229,6 +235,7 @@ def _announce(  # noqa: PLR0913 - a run-off, and where its codes go
     was_announced = progress_of(settings, client, planned).is_announced
     if not was_announced:
         folder = Path() if codes is None else codes.path.parent
+        require_code_list(client, codes, definition.codes)
         voters = resolve(client, codes, planned.voters) if definition.named_voters else []
         warnings = capacity_warnings(client, folder, definition, voters=voters)
         show_preview(settings, definition, warnings, voters)

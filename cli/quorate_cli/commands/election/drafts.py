@@ -22,7 +22,7 @@ from quorate_cli.options.actions import (
     print_warnings,
     require_done,
 )
-from quorate_cli.options.codes import CodesOption, load_codes, setup_of, warn_if_empty
+from quorate_cli.options.codes import CodesOption, load_codes, require_code_list, setup_of
 from quorate_cli.options.common import (
     NameArgument,
     RequestIdOption,
@@ -33,6 +33,7 @@ from quorate_cli.options.common import (
     with_settings,
 )
 from quorate_cli.options.key_copies import Copies, parse_copies
+from quorate_cli.options.meeting import officer_folder
 from quorate_cli.options.prompts import (
     YesOption,
     confirm,
@@ -52,7 +53,7 @@ from quorate_client import (
     LocalError,
     LoginId,
 )
-from quorate_counting.definition import ELECTION_CODES, Definition
+from quorate_counting.definition import Definition
 from quorate_office.capacity import capacity_warnings
 from quorate_office.election_toml import example as written_example
 from quorate_office.election_toml import format_election_file, read_draft_file, read_election_file
@@ -203,7 +204,7 @@ def _discard_draft(settings: Settings, name: str) -> None:
 
 def _print_draft(settings: Settings, name: str) -> None:
     with settings.client() as client:
-        draft = client.get_draft(name)
+        draft = drafting.settled_draft(client, Path(), client.get_draft(name))
         definition = definition_of(draft)
         voters = list[Member]()
         if definition.named_voters:
@@ -265,7 +266,9 @@ def announce(  # noqa: PLR0913 - one argument per option
     repeated_id = action_id(request_id_hex)
     outcome = "UNCHANGED"
     with settings.client() as client:
-        draft = draft_or_empty(client, name)  # it has no name if it is announced already
+        folder = officer_folder(codes)
+        # It has no name if it is announced already.
+        draft = drafting.settled_draft(client, folder, draft_or_empty(client, name))
         seen = draft.definition_hash or drafting.election_or_empty(client, name).definition_hash
         if not seen:
             set_setup.announce_named(settings, name, words_from, codes, yes=yes)
@@ -275,13 +278,12 @@ def announce(  # noqa: PLR0913 - one argument per option
         voters = _voters_of(client, code_list, draft)
         if draft.name:
             definition = definition_of(draft)
-            folder = (codes or Path()).parent
             warnings += capacity_warnings(client, folder, definition, voters=voters)
             source = Source(SourceKind.DRAFT, name)
             warnings += draft_warnings(client, folder, source, definition.questions)
             show_preview(settings, definition, warnings, voters)
-            if code_list is not None and definition.codes == ELECTION_CODES:
-                warn_if_empty(code_list)
+            require_code_list(client, code_list, definition.codes)
+            drafting.require_weighting(client, folder, definition)
             confirm(f"Announce {name}? It can't be changed afterwards.", yes=yes)
         if draft.name or repeated_id is not None:
             with (

@@ -13,7 +13,7 @@ import typer
 from quorate_cli.commands.election.sealed_setup import describe_named_voters, relay_files
 from quorate_cli.options import prompts
 from quorate_cli.options.actions import interrupt_hint, require_done
-from quorate_cli.options.codes import warn_if_empty
+from quorate_cli.options.codes import require_code_list
 from quorate_cli.options.common import NameArgument, Settings, file_option, with_settings
 from quorate_cli.options.key_copies import Copies, write_copies
 from quorate_cli.options.prompts import YesOption, confirm
@@ -24,7 +24,6 @@ from quorate_cli.output.outcomes import Rejected
 from quorate_cli.output.progress import electorate_progress
 from quorate_cli.output.times import format_time
 from quorate_client import Client, LocalError, SealedElection, SealedStage
-from quorate_counting.definition import ELECTION_CODES
 from quorate_counting.publishing.publication import Publication
 from quorate_office.capacity import setup_warnings
 from quorate_office.election_sets import find_whole
@@ -45,12 +44,6 @@ from quorate_proto.signing.encoding import FieldReader, from_json
 from quorate_record.formats.definition import Definition, format_fingerprint, needs_weights
 from quorate_record.trustees.keystore import KeyFile
 
-ROLL_FROZEN_LATE = (
-    "the roll is frozen from the announcement until voting has ended: nobody can be removed or "
-    "change group or weight"
-)
-"""The warning for an election with `late_roll`, in which new members can vote."""
-ROLL_FROZEN = f"{ROLL_FROZEN_LATE}, and new members cannot vote in this election"
 _VOTING = {SealedStage.ANNOUNCED, SealedStage.READY, SealedStage.OPEN}
 
 PassphraseOption = Annotated[
@@ -98,7 +91,6 @@ def announce_file(
         warnings = list(review.warnings)
         passphrase = ""
         if is_new:
-            warnings += _freeze_warnings(review.definition)
             _show_and_confirm(settings, client, setup, review.definition, warnings, yes=yes)
             passphrase = get_passphrase(words_from, setups.key_of(setup))
         with (
@@ -119,13 +111,6 @@ def announce_file(
     _print_announcement(settings, folder, announcement, warnings, copy_facts, is_new=is_new)
 
 
-def _freeze_warnings(definition: Definition) -> list[str]:
-    """Return a warning if announcing also freezes the roll. With trustees, `freeze` has."""
-    if not definition.key_holder or definition.codes:
-        return []
-    return [ROLL_FROZEN_LATE if definition.late_roll else ROLL_FROZEN]
-
-
 def _show_and_confirm(  # noqa: PLR0913 - all that the officer must see
     settings: Settings,
     client: Client,
@@ -140,8 +125,8 @@ def _show_and_confirm(  # noqa: PLR0913 - all that the officer must see
     lines = sealed_definition_lines(definition, frozen=not is_held, named=named)
     console.print_preview(*lines, as_json=settings.json)
     console.warn(*warnings, *setup_warnings(client, setup))
-    if is_held and definition.codes == ELECTION_CODES:
-        warn_if_empty(setup.codes())
+    if is_held:
+        require_code_list(client, setup.codes(), definition.codes)
     confirm(f"Announce {definition.title}? It can't be changed afterwards.", yes=yes)
 
 

@@ -10,7 +10,7 @@ from typing import Annotated
 
 from quorate_cli.commands.page import HashOption, read_hash
 from quorate_cli.options.actions import interrupt_hint, print_warnings, require_done
-from quorate_cli.options.codes import CodesOption, setup_of, warn_if_empty
+from quorate_cli.options.codes import CodesOption, require_code_list, setup_of
 from quorate_cli.options.common import (
     NameArgument,
     Settings,
@@ -32,7 +32,6 @@ from quorate_client import (
     Client,
     WrittenElection,
 )
-from quorate_counting.definition import ELECTION_CODES
 from quorate_office.capacity import setup_warnings
 from quorate_office.page_check import installed_manifest
 from quorate_office.relay.officer import TrusteeRelay
@@ -110,11 +109,11 @@ def draft_sealed(settings: Settings, client: Client, file: Path, written: Writte
 def freeze(
     settings: Settings, file: FileArgument, yes: YesOption = False, codes: CodesOption = None
 ) -> None:
-    """Freeze the roll for a sealed election, and write its definition.
+    """Fix the voters of a sealed election, and write its definition.
 
     For the registrar, once all trustees have sent their keys. Shows what the trustees will accept,
-    and asks you to confirm. Until the election ends, you can only replace lost letters and add late
-    voters. An election with `codes` gets its own list of voters instead, and the roll stays free.
+    and asks you to confirm. The election gets its own list of voters, and you can go on
+    changing the member list.
 
     Example: quorate election freeze board.toml
     """
@@ -128,12 +127,8 @@ def freeze(
             lines = sealed_definition_lines(preview, frozen=False, named=named)
             console.print_preview(*lines, as_json=settings.json)
             print_warnings([*review.warnings, *setup_warnings(client, setup, preview)])
-            if preview.codes == ELECTION_CODES:
-                warn_if_empty(setup.codes())
-            if preview.codes:
-                confirm("Fix this election's list of voters?", yes=yes)
-            else:
-                confirm("Freeze the roll until this election is over?", yes=yes)
+            require_code_list(client, setup.codes(), preview.codes)
+            confirm("Fix this election's list of voters?", yes=yes)
             with (
                 interrupt_hint(["log", *settings.flags()]),
                 electorate_progress(shown=not settings.json) as report,

@@ -9,7 +9,7 @@ import typer
 from quorate_cli.commands.election import key_holder
 from quorate_cli.commands.election.sealed_setup import next_step
 from quorate_cli.options.actions import interrupt_hint, print_warnings, require_done
-from quorate_cli.options.codes import load_codes, setup_of, warn_if_empty
+from quorate_cli.options.codes import load_codes, require_code_list, setup_of
 from quorate_cli.options.common import Settings
 from quorate_cli.options.key_copies import Copies
 from quorate_cli.options.prompts import confirm
@@ -107,7 +107,7 @@ def announce_file(
             raise typer.BadParameter('--backup and --sheet need key_holder = "officer"')
         if reviewed.begun is None:
             _show(settings, reviewed)
-            warn_if_empty(setup.codes())
+            require_code_list(client, setup.codes(), reviewed.written.definition.codes)
             confirm(f"Announce {name}? It can't be changed afterwards.", yes=yes)
             with setup.locked():
                 setups.forget_former_set(client, setup)

@@ -6,6 +6,7 @@ from typing import Annotated
 
 import typer
 
+from quorate_cli.options.codes import load_codes, require_code_list
 from quorate_cli.options.common import Settings, file_argument, with_settings
 from quorate_cli.options.meeting import (
     CodesOption,
@@ -30,10 +31,11 @@ from quorate_client import Meeting, MeetingVote
 from quorate_counting.publishing.rule_wording import describe_reading, describe_vote_limits
 from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.meetings.chairing import delete_meeting
-from quorate_office.meetings.file_import import save_meeting
+from quorate_office.meetings.file_import import find_meeting, save_meeting
 from quorate_office.meetings.meeting_toml import EXAMPLE, read_meeting_file
 from quorate_office.meetings.votes import is_unopened
 from quorate_office.meetings.weighting import describe_weighting
+from quorate_office.terms import USUAL_CODES
 
 _TITLE_WIDTH = 60
 
@@ -67,8 +69,12 @@ def create(
     written = read_meeting_file(file)
     meaning = MeaningQuestion(same_meaning=same_meaning)
     with settings.client() as client:
+        member_list = code_list(codes)
+        if member_list is None and find_meeting(client, written.name) is None:
+            member_list = load_codes(codes)  # the members may be imported later
+            require_code_list(client, member_list, written.terms.codes or USUAL_CODES)
         is_changed, warnings = save_meeting(
-            client, code_list(codes), written, replaces=replace, is_correction=meaning.is_correction
+            client, member_list, written, replaces=replace, is_correction=meaning.is_correction
         )
         meeting = client.get_meeting(written.name)
         print_vote_warnings(client, meeting, warnings, *(vote.name for vote in meeting.votes))

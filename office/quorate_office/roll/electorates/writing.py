@@ -155,7 +155,9 @@ class Rules:
     ) -> EntryChange:
         voter = candidate.voter
         salt = candidate.salt or token_bytes(SALT_BYTES)
-        if self.kind == ELECTION_CODES and not candidate.has_own_keys:
+        # A voter who was registered one by one has a key file, but no key for secret ballots.
+        keeps_keys = candidate.has_own_keys or not (voter.number or self.is_sealed)
+        if self.kind == ELECTION_CODES and not keeps_keys:
             group = MEMBER
             code = candidate.election_code or derive_code(secret, salt, version=1)
             keys = self.keys_of(voter.name, code, cluster)

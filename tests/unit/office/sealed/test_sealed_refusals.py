@@ -73,12 +73,13 @@ def client():
     client.cluster_clock.return_value = NOON
     client.read_audit_log.return_value.actions = []
     client.officer_name.return_value = "Ada"
+    client.get_roll_log.return_value = []
     return client
 
 
 @pytest.fixture
 def setup_with(tmp_path, monkeypatch):
-    monkeypatch.setattr(announcing, "count_voters", Mock())
+    monkeypatch.setattr(announcing, "Directory", Mock())
 
     def write(opened_by, *, drafted=False, frozen=None):
         setup = SetupFolder(tmp_path / "board.toml")

@@ -88,6 +88,7 @@ async def runoff(ctx: DeskContext) -> Response:
             ends=form.ends,
             title=form.title,
             language=ctx.desk.organisation.document_language(),
+            folder=ctx.desk.folder,
         )
         planned = await ctx.desk.run(plan)
         if planned.sealed is not None:

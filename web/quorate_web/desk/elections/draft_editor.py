@@ -25,6 +25,7 @@ from quorate_client import (
     WrittenElection,
 )
 from quorate_common.data_format import DataFormat
+from quorate_counting.definition import LASTING_CODES
 from quorate_office.election_sets import find_whole
 from quorate_office.election_toml import USUAL_PAPER_DAYS, Table, write_attachments
 from quorate_office.elections import draft_places, drafting, set_drafts
@@ -47,6 +48,7 @@ from quorate_web.desk.elections.drafts import (
     read_draft_voters,
     read_file_voters,
     read_seen_hash,
+    read_settled,
 )
 from quorate_web.desk.elections.election_form import (
     METHOD_FIELDS,
@@ -161,10 +163,10 @@ async def new(ctx: DeskContext) -> Response:
         groups = await ctx.desk.run(partial(usual_groups, groups=group_sizes))
         filled = {**filled, "groups": groups}
 
+    if is_repeat:  # the members use the codes that they had for the first round
+        filled = {**filled, "codes": [Form(filled).value("codes") or LASTING_CODES]}
+    filled = with_usual_access(filled)
     roll_head = await ctx.client.get_roll_head()
-    if roll_head.data_format >= DataFormat.V6 and not is_repeat:
-        members = sum(group_sizes.get(group, 0) for group in groups_in(filled))
-        filled = with_usual_access(filled, members)
     if roll_head.data_format >= DataFormat.V9 and not original:
         filled = with_template_word(filled, ctx.query("template"))
     return await _show_form(ctx, filled)
@@ -228,9 +230,9 @@ async def _fields_of_repeat(ctx: DeskContext, name: str) -> FormFields:
 async def edit(ctx: DeskContext) -> Response:
     """Show a plain election's draft as a form."""
     draft = await ctx.client.get_draft(ctx.query("name"))
-    definition = drafting.definition_of(draft)
+    definition = drafting.definition_of(await read_settled(ctx, draft))
     statements = await long_statements(ctx, definition)
-    filled = fields_of(draft.name, definition, ctx.zone, statements=statements)
+    filled = with_usual_access(fields_of(draft.name, definition, ctx.zone, statements=statements))
     if definition.named_voters:
         members = await read_draft_voters(ctx, draft.name)
         filled = await _with_voters(ctx, [member.login_id for member in members], filled)

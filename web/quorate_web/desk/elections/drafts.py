@@ -46,6 +46,9 @@ class DraftPage(Page):
     draft: Draft
     definition: Definition
     hash: str
+    """That of the definition as it is shown, and would open."""
+    stored_hash: str
+    """That of the draft in the cluster. It differs if the draft is of an older version."""
     voters: int
     named: Sequence[Member]
     """The voters, if the draft names them."""
@@ -129,6 +132,11 @@ async def count_groups(ctx: DeskContext) -> dict[str, int]:
         return await ctx.desk.run(lambda client: drafting.group_sizes(Directory(client, None)))
 
 
+async def read_settled(ctx: DeskContext, draft: Draft) -> Draft:
+    """Return a stored draft as it would open."""
+    return await ctx.desk.run(lambda client: drafting.settled_draft(client, ctx.desk.folder, draft))
+
+
 async def read_draft_voters(ctx: DeskContext, name: str) -> list[Member]:
     """Return the members whom a draft names as its voters."""
     return await ctx.desk.run(
@@ -166,7 +174,8 @@ def read_seen_hash(form: Form, field: str) -> bytes:
 
 
 async def _show_draft(ctx: DeskContext, name: str, *, unsure: bool = False) -> Response:
-    draft = await ctx.client.get_draft(name)
+    stored = await ctx.client.get_draft(name)
+    draft = await read_settled(ctx, stored)
     definition = drafting.definition_of(draft)
     group_sizes = await count_groups(ctx)
     named = await read_draft_voters(ctx, draft.name) if definition.named_voters else []
@@ -183,6 +192,7 @@ async def _show_draft(ctx: DeskContext, name: str, *, unsure: bool = False) -> R
         draft=draft,
         definition=definition,
         hash=to_base64(draft.definition_hash),
+        stored_hash=to_base64(stored.definition_hash),
         voters=voters,
         named=named,
         left_out=groups_left_out(group_sizes, definition),

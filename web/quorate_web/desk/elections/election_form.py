@@ -21,14 +21,7 @@ from quorate_client import SealedTerms, WrittenElection
 from quorate_client.models import DAY_S
 from quorate_client.validation import format_duration, from_microseconds
 from quorate_common.messages import message_of
-from quorate_counting.definition import (
-    ELECTION_CODES,
-    MAX_QUESTIONS,
-    MEMBERS,
-    PUBLIC,
-    Definition,
-    default_latecomers,
-)
+from quorate_counting.definition import MAX_QUESTIONS, Definition
 from quorate_counting.questions import Question
 from quorate_counting.registry import METHODS
 from quorate_office.election_toml import (
@@ -38,6 +31,7 @@ from quorate_office.election_toml import (
     parse_draft_table,
     read_sealed_terms,
 )
+from quorate_office.terms import USUAL_AUDIENCE, USUAL_CODES
 from quorate_record.formats.definition import OFFICER, SMALL_CLASS_POLICIES
 from quorate_web.desk.elections.question_form import (
     details_in,
@@ -138,20 +132,17 @@ def new_election(template: str, now: datetime, zone: str) -> FormFields:
     return with_questions(filled, [_new_question(template)])
 
 
-def with_usual_access(filled: FormFields, members: int) -> FormFields:
-    """Return the form with the settings that a new election for so many members starts with.
+def with_usual_access(filled: FormFields) -> FormFields:
+    """Return the form with the settings that a new election starts with.
 
-    A copy that already has any of these settings stays as it is.
+    A copy keeps those of its original, if that had `codes`.
     """
-    form = Form(filled)
-    has_access_settings = any(map(form.is_set, ("codes", "latecomers", "officers_see_voters")))
-    if has_access_settings or form.value("audience") == MEMBERS:
+    if Form(filled).is_set("codes"):
         return filled
     return {
         **filled,
-        "codes": [ELECTION_CODES],
-        "audience": [MEMBERS],
-        "latecomers": [str(default_latecomers(members))],
+        "codes": [USUAL_CODES],
+        "audience": [USUAL_AUDIENCE],
         "officers_see_voters": ["yes"],
     }
 
@@ -481,9 +472,7 @@ def _optional_settings(form: DeskForm) -> Table:
         if period.isdecimal():
             period += "d"
         table["paper"] = period or True  # True stands for the usual period
-    audience = form.value("audience")
-    is_usually_for_members = form.is_set("voters") or form.is_set("roll_call")
-    if audience and (audience != PUBLIC or is_usually_for_members):
+    if audience := form.value("audience"):
         table["audience"] = audience
     if description := form.paragraphs("description"):
         table["description"] = description

@@ -49,33 +49,21 @@ from quorate_web.server.request import Upload, redirect
 STEP_TEXTS: Mapping[Step, Text] = {
     Step.DRAFT: lazy("Invite the trustees"),
     Step.KEYS: lazy("Waiting for the trustees' keys."),
-    Step.FREEZE: lazy("All trustees' keys are here. Next, freeze the member list."),
-    Step.THAW: lazy("The end passed before the election was announced. Unfreeze the member list."),
-    Step.ACCEPT: lazy("The member list is frozen. Waiting for the trustees to accept."),
+    Step.FREEZE: lazy("All trustees' keys are here. Next, fix who may vote."),
+    Step.THAW: lazy("The end passed before the election was announced. Start again."),
+    Step.ACCEPT: lazy("Waiting for the trustees to accept."),
     Step.COLLECT: lazy("All trustees have accepted. Next, combine their signatures."),
     Step.CHECK: lazy("Waiting for the trustees to check what all have accepted."),
     Step.ANNOUNCE: lazy("All trustees have checked. The election can be announced."),
 }
 BUTTONS: Mapping[Step, Text] = {
     Step.DRAFT: lazy("Make the draft"),
-    Step.FREEZE: lazy("Freeze the member list"),
-    Step.THAW: lazy("Unfreeze the member list"),
+    Step.FREEZE: lazy("Fix who may vote"),
+    Step.THAW: lazy("Start again"),
     Step.COLLECT: lazy("Combine the signatures"),
     Step.ANNOUNCE: lazy("Announce it"),
 }
 """The button for each of the officer's steps."""
-_ELECTORATE_STEP_TEXTS: Mapping[Step, Text] = {
-    **STEP_TEXTS,
-    Step.FREEZE: lazy("All trustees' keys are here. Next, fix who may vote."),
-    Step.THAW: lazy("The end passed before the election was announced. Start again."),
-    Step.ACCEPT: lazy("Waiting for the trustees to accept."),
-}
-"""An election with an electorate does not freeze the roll."""
-_ELECTORATE_BUTTONS: Mapping[Step, Text] = {
-    **BUTTONS,
-    Step.FREEZE: lazy("Fix who may vote"),
-    Step.THAW: lazy("Start again"),
-}
 _NEED_CONFIRMATION = {Step.FREEZE, Step.THAW, Step.ANNOUNCE}
 _WITH_PREFLIGHT = {Step.DRAFT, Step.FREEZE, Step.ANNOUNCE}
 _TRUSTEE_COMMANDS = {
@@ -157,11 +145,6 @@ async def show_setup(
     overview = await ctx.desk.run(lambda client: announcing.overview(client, setup))
     limits = await ctx.desk.run(lambda client: setup_warnings(client, setup, overview.definition))
     step = overview.step
-    step_texts = STEP_TEXTS
-    buttons = BUTTONS
-    if written.definition.has_electorate(sealed=True):
-        step_texts = _ELECTORATE_STEP_TEXTS
-        buttons = _ELECTORATE_BUTTONS
     needed_file, command = _TRUSTEE_COMMANDS.get(step, ("", ""))
     if needed_file:
         command = f"{command} {_file_for_trustees(setup, needed_file).name}"
@@ -182,8 +165,8 @@ async def show_setup(
         warnings=[error_text(warning) for warning in (*overview.warnings, *limits)],
         preflight=preflight,
         step=step.name,
-        step_text=step_texts[step],
-        button=buttons.get(step),
+        step_text=STEP_TEXTS[step],
+        button=BUTTONS.get(step),
         missing=overview.missing,
         needed_file=needed_file,
         command=command,

@@ -30,10 +30,11 @@ from quorate_office.elections.usual_groups import usual_groups
 from quorate_office.mail.meeting_mail import Untold
 from quorate_office.meetings import weighting
 from quorate_office.meetings.chairing import delete_meeting
-from quorate_office.meetings.changes import change_terms, create_meeting, with_paper
+from quorate_office.meetings.changes import change_terms, create_meeting
 from quorate_office.meetings.copying import copy_meeting
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.meetings.settings_overview import SettingsOverview, read_settings_overview
+from quorate_office.terms import USUAL_AUDIENCE, USUAL_CODES, USUAL_QUORUM_COUNTS, Chosen
 from quorate_record.meetings import ID_BYTES, MAX_PROXIES_HELD, MeetingTerms
 from quorate_web.desk.elections.drafts import count_groups
 from quorate_web.desk.elections.election_form import groups_in, names_for
@@ -113,10 +114,10 @@ async def settings(ctx: DeskContext) -> Response:
         original = await ctx.client.get_meeting(ctx.query("copy"))
         return await _show_form(ctx, None, _fields_of_copy(original, ctx.zone))
     defaults = {
-        "quorum_counts": ["represented"],
+        "quorum_counts": [USUAL_QUORUM_COUNTS],
         "check_in": ["self"],
-        "codes": [ELECTION_CODES],
-        "audience": [MEMBERS],
+        "codes": [USUAL_CODES],
+        "audience": [USUAL_AUDIENCE],
         "groups": await _usual_groups(ctx),
     }
     return await _show_form(ctx, None, defaults)
@@ -126,8 +127,9 @@ def _fields_of_copy(original: Meeting, zone: str) -> FormFields:
     """Return the form for a new meeting with the settings of another, and without its date."""
     terms = original.terms
     fields = {
-        "audience": terms.audience,
-        "codes": terms.codes or LASTING_CODES,
+        # Without `codes`, the original is from a time when nobody was asked about either.
+        "audience": terms.audience if terms.codes else USUAL_AUDIENCE,
+        "codes": terms.codes or USUAL_CODES,
         "copy": original.name,
         "officers_see_voters": "yes" if terms.officers_see_voters else "",
         "starts": "",
@@ -146,7 +148,7 @@ def _fields_of(meeting: Meeting, zone: str) -> FormFields:
         "max_proxies": str(terms.max_proxies or ""),
         "paper": "yes" if terms.paper else "",
         "proxies": "yes" if terms.max_proxies else "no",
-        "quorum_counts": quorum.counts if quorum else "represented",
+        "quorum_counts": quorum.counts if quorum else USUAL_QUORUM_COUNTS,
         "roll_call": "yes" if terms.roll_call else "",
         "starts": format_timestamp(from_microseconds(terms.starts_us), zone)
         if terms.starts_us
@@ -209,10 +211,14 @@ async def _usual_groups(ctx: DeskContext) -> list[str]:
 
 async def _create(ctx: DeskContext, terms: MeetingTerms) -> Response:
     names = names_for(terms.title)
-    create = create_meeting
+    chosen = Chosen(
+        is_public=ctx.form.value("audience") == PUBLIC,
+        counts_ballots=ctx.form.value("quorum_counts") == "ballots",
+    )
+    create = partial(create_meeting, chosen=chosen)
     if ctx.form.is_set("copy"):
         original = await ctx.client.get_meeting(ctx.form.value("copy"))
-        create = partial(copy_meeting, original=original)
+        create = partial(copy_meeting, original=original, chosen=chosen)
     name, warnings = await ctx.desk.run(
         lambda client: create(client, ctx.desk.codes(), terms, names, ctx.action_id)
     )
@@ -257,7 +263,7 @@ def parse_terms(form: DeskForm, meeting_id: bytes, zone: str) -> MeetingTerms:
     if form.is_set("starts"):
         starts_us = timestamp(form.timestamp("starts", zone), "starts").ToMicroseconds()
     codes = form.value("codes")
-    terms = MeetingTerms(
+    return MeetingTerms(
         meeting_id=meeting_id,
         title=title,
         groups=tuple(sorted(groups)),
@@ -271,8 +277,8 @@ def parse_terms(form: DeskForm, meeting_id: bytes, zone: str) -> MeetingTerms:
         audience=MEMBERS if form.value("audience") == MEMBERS else PUBLIC,
         officers_see_voters=form.is_set("officers_see_voters"),
         roll_call=form.is_set("roll_call"),
+        paper=form.is_set("paper"),
     )
-    return with_paper(terms, allowed=form.is_set("paper"))
 
 
 def _parse_max_proxies(form: DeskForm) -> int:

@@ -1,0 +1,189 @@
+"""Settles the terms of an officer's election or meeting, for the desk, files, commands and Python.
+
+A signed document keeps its meaning: without `audience` it is public, and without `codes` the roll
+says who votes. So the defaults are written into a new one, here and nowhere else.
+
+Rule 1. A new election or meeting has an electorate. Unless the officer has chosen otherwise, it
+        has codes of its own, and only its members read it.
+Rule 2. The course's rules stay for an ordinary election in a lab, in a cluster without imported
+        members, and among sample members. It is public, and follows the roll.
+Rule 3. A meeting's quorum counts those present or represented, unless the officer says otherwise.
+Rule 4. Nothing opens among unequal weights until the officer has said whether they count.
+Rule 5. Whatever is announced, frozen or created keeps its terms. A run-off or a repeat has the
+        readers, codes and weighting of its first round.
+Rule 6. A stored draft is settled again before it opens. Its definition cannot say that "public"
+        was chosen, so a draft that is public by choice also states `latecomers`.
+"""
+
+from collections.abc import Collection
+from dataclasses import replace
+from pathlib import Path
+from typing import Final, NamedTuple
+
+from quorate_client import Client, LocalError, WrittenElection
+from quorate_client.errors import local_error
+from quorate_common.sample_members import GROUP, is_practice
+from quorate_counting.definition import (
+    ELECTION_CODES,
+    LASTING_CODES,
+    MEMBERS,
+    PUBLIC,
+    Definition,
+    default_latecomers,
+)
+from quorate_counting.rules import Quorum
+from quorate_office.roll.voter_counts import count_voters, count_weights
+from quorate_record.formats.definition import Definition as SealedDefinition
+from quorate_record.meetings import MeetingTerms
+
+USUAL_CODES = ELECTION_CODES
+USUAL_AUDIENCE = MEMBERS
+USUAL_QUORUM_COUNTS: Final = "represented"
+WEIGHTS_UNCHOSEN = "weights-unconfirmed"
+"""The code of the refusal by rule 4."""
+_IN_A_FILE = "write weighted = true to count them, or weighted = false for one vote each"
+
+
+def settle(client: Client, folder: Path | None, written: WrittenElection) -> WrittenElection:
+    """Return an ordinary election with the terms that its draft gets. It is safe to repeat."""
+    written = _with_stated_weighting(written)
+    if _keeps_course_rules(client, folder, written.definition):
+        return written
+    written = with_usual_access(written)
+    definition = written.definition
+    if definition.audience == PUBLIC and definition.latecomers is None:  # rule 6
+        voters = len(written.voters) or count_weights(client, definition.groups, folder).total()
+        definition = replace(definition, latecomers=default_latecomers(voters))
+    return replace(written, definition=definition)
+
+
+def settle_file(written: WrittenElection, frozen: SealedDefinition | None) -> WrittenElection:
+    """Return a secret ballot or a set with its terms. `frozen` is its setup's definition."""
+    if frozen is None or frozen.title != written.name:
+        return with_usual_access(_with_stated_weighting(written))
+    # Rule 5: what the file leaves unsaid is as it was when the voters were fixed.
+    definition = replace(written.definition, codes=written.definition.codes or frozen.codes)
+    if frozen.audience and not written.is_public:
+        definition = replace(definition, audience=MEMBERS)
+    return replace(written, definition=definition)
+
+
+def with_usual_access(written: WrittenElection) -> WrittenElection:
+    """Return the election with the codes and the audience of rule 1."""
+    definition = replace(
+        written.definition,
+        codes=written.definition.codes or USUAL_CODES,
+        audience=PUBLIC if written.is_public else USUAL_AUDIENCE,
+    )
+    parts = tuple(with_usual_access(part) for part in written.parts)
+    return replace(written, definition=definition, parts=parts)
+
+
+def of_draft(name: str, definition: Definition) -> WrittenElection:
+    """Return a stored draft with what its officer has chosen (rule 6)."""
+    is_settled = bool(definition.codes) and definition.latecomers is not None
+    return WrittenElection(name, definition, is_public=is_settled and definition.audience == PUBLIC)
+
+
+def inherit(client: Client, folder: Path | None, written: WrittenElection) -> WrittenElection:
+    """Return a run-off or a repeat, which has its first round's definition, with its terms."""
+    first = written.definition
+    is_ordinary = written.sealed is None and not written.is_set
+    has_unequal_weights = len(count_weights(client, first.groups, folder)) > 1
+    written = replace(
+        written,
+        is_public=first.audience == PUBLIC,
+        ignores_weights=has_unequal_weights and not first.weighted,
+    )
+    written = _with_stated_weighting(written)
+    if is_ordinary and _keeps_course_rules(client, folder, first):
+        return written
+    # A first round without an electorate took the members' lasting codes.
+    definition = replace(written.definition, codes=first.codes or LASTING_CODES)
+    written = replace(written, definition=definition)
+    if written.sealed is not None:
+        return replace(written, sealed=replace(written.sealed, late_roll=False, reissues=None))
+    return settle(client, folder, written) if is_ordinary else written
+
+
+def _keeps_course_rules(client: Client, folder: Path | None, definition: Definition) -> bool:
+    """Return whether rule 2 applies. The course has no election with settings for an electorate."""
+    needs_electorate = definition.roll_call or definition.close_when_all_voted
+    if needs_electorate or definition.named_voters or definition.has_electorate(sealed=False):
+        return False
+    if client.is_lab or is_practice(definition.groups):
+        return True
+    groups = {group for group, _ in count_voters(client, folder)}
+    return groups <= {GROUP}
+
+
+def _with_stated_weighting(written: WrittenElection) -> WrittenElection:
+    """Copy an election's `weighted = false` to its questions, where a definition can state it."""
+    if not written.ignores_weights:
+        return written
+    questions = tuple(
+        replace(question, weighted=bool(question.weighted))
+        for question in written.definition.questions
+    )
+    parts = tuple(_with_stated_weighting(part) for part in written.parts)
+    definition = replace(written.definition, questions=questions)
+    return replace(written, definition=definition, parts=parts)
+
+
+def lacks_weighting(definition: Definition, weights: Collection[int]) -> bool:
+    """Return whether rule 4 keeps it from opening. `weights` are those that its voters have.
+
+    Named voters are a committee, which counts by heads unless the definition says otherwise.
+    """
+    if definition.weighted or definition.named_voters or len(weights) <= 1:
+        return False
+    return any(question.weighted is None for question in definition.questions)
+
+
+def require_weighting(
+    definition: Definition, weights: Collection[int], advice: str = _IN_A_FILE
+) -> None:
+    """Raise LocalError if the definition `lacks_weighting`."""
+    if lacks_weighting(definition, weights):
+        raise local_error(f"members have different weights; {advice}", code=WEIGHTS_UNCHOSEN)
+
+
+def require_openable(written: WrittenElection, weights: Collection[int]) -> None:
+    """Raise LocalError if a secret ballot's file has settings of a frozen roll, or by rule 4."""
+    if written.sealed is not None and written.sealed.late_roll:
+        raise LocalError("remove late_roll: latecomers says how many members may be added")
+    if written.sealed is not None and written.sealed.reissues is not None:
+        raise LocalError("remove reissues: any code that has not voted can be replaced")
+    require_weighting(written.definition, weights)
+
+
+class Chosen(NamedTuple):
+    """The officer's choices that a meeting's terms cannot tell from silence."""
+
+    is_public: bool = False
+    counts_ballots: bool = False
+    """The quorum counts the ballots that were cast."""
+
+
+NOTHING_CHOSEN = Chosen()
+
+
+def settle_meeting(
+    terms: MeetingTerms, chosen: Chosen, known: MeetingTerms | None = None
+) -> MeetingTerms:
+    """Return a meeting's terms. What they leave unsaid is as `known` has it, if it exists."""
+    codes = terms.codes or (USUAL_CODES if known is None else known.codes)
+    audience = terms.audience
+    if audience == PUBLIC and not chosen.is_public:
+        audience = USUAL_AUDIENCE if known is None else known.audience
+    quorum = terms.quorum
+    if not chosen.counts_ballots:
+        quorum = settle_quorum(quorum, None if known is None else known.quorum)
+    return replace(terms, codes=codes, audience=audience, quorum=quorum)
+
+
+def settle_quorum(quorum: Quorum | None, like: Quorum | None) -> Quorum | None:
+    """Return a meeting's quorum that may not say what it counts: as `like`, or else by rule 3."""
+    if quorum is None or quorum.counts != "ballots":
+        return quorum
+    return replace(quorum, counts=USUAL_QUORUM_COUNTS if like is None else like.counts)
