@@ -85,12 +85,15 @@ class DecisionPlan(NamedTuple):
 
 
 def suggested_choices(directory: Directory, now: datetime, zone: tzinfo) -> Choices:
-    """Return the last decision's choices. The deadline is as many days away, at the same hour."""
+    """Return the last decision's choices. The deadline is as many days away, at the same hour.
+
+    The first decision has no rule, since only the bylaws can say which one applies.
+    """
     today = now.astimezone(zone)
     rows = directory.store.query("SELECT member_set, rule, opened, ends FROM last_decision")
     if not rows:
         evening = today.replace(hour=_USUAL_HOUR, minute=0, second=0, microsecond=0)
-        return Choices("", "voting", evening + _USUAL_PERIOD)
+        return Choices("", "", evening + _USUAL_PERIOD)
     [(set_id, rule, opened_at, ended_at)] = rows
     last_opened = datetime.fromtimestamp(opened_at, zone)
     last_ends = datetime.fromtimestamp(ended_at, zone)

@@ -130,28 +130,28 @@ def test_nothing_opens_unless_every_director_can_be_mailed(world):
     secretary = Secretary(world)
     browser = world.installation.browser
     with pytest.raises(RefusedError, match="Enter the wording"):
-        secretary.propose(" ")
+        secretary.propose(" ", rule="all")
     with pytest.raises(RefusedError, match="has passed"):
-        secretary.propose(WORDING, ends="2001-01-01T10:00")
+        secretary.propose(WORDING, ends="2001-01-01T10:00", rule="all")
     set_id = secretary.open_board()
     refusal = browser.post("/roll/set/add", data={"set": set_id, "member": "Nobody"})
     assert "is not on the member list" in refusal.text
 
-    secretary.propose(WORDING)
+    secretary.propose(WORDING, rule="all")
     browser.post("/roll/set/remove", data={"set": set_id, "member": "Cleo Cruz"})
     with pytest.raises(RefusedError, match="Check them again"):
         secretary.confirm_decision()
     secretary.appoint("Dina Dahl")
     with pytest.raises(RefusedError, match=r"no usable e-mail address for .?Dina Dahl"):
-        secretary.propose(WORDING)
+        secretary.propose(WORDING, rule="all")
     world.installation.run("roll", "remove", "Ada Aalto", "Bert Brook", "Dina Dahl")
     with pytest.raises(RefusedError, match="has no members"):
-        secretary.propose(WORDING)
+        secretary.propose(WORDING, rule="all")
 
     secretary.appoint("Cleo Cruz")
     (world.installation.folder / "organisation.toml").write_text('name = "Club"\n')
     with pytest.raises(RefusedError, match="Set up the mail account first"):
-        secretary.propose(WORDING)
+        secretary.propose(WORDING, rule="all")
     assert not list(world.installation.client.list_elections())
     assert not list(world.installation.client.list_drafts())
     assert_no_more_mail(world)
@@ -231,3 +231,10 @@ def test_election_form_takes_a_set_and_keeps_it_in_a_draft_and_a_copy(world):
     draft = browser.post("/draft/write", data=copy.filled({}) | {"do": "save"})
     assert "Cleo Cruz" in draft.text
     assert not has_waiting_mail(world.installation.folder)
+
+
+def test_first_decision_has_no_rule_until_the_officer_chooses_one(world):
+    assert not form_at(world, "/decision/new", "/decision/check").fields.get("rule")
+    with pytest.raises(RefusedError, match="Choose the rule"):
+        Secretary(world).propose(WORDING)
+    assert not world.installation.client.list_elections()

@@ -71,9 +71,10 @@ async def new(ctx: DeskContext) -> Response:
     choices = await ctx.desk.members(
         lambda directory: board_decisions.suggested_choices(directory, now, zone)
     )
+    set_id = ctx.query("set") or choices.set_id
     filled = {
-        "set": [ctx.query("set") or choices.set_id],
-        "rule": [choices.rule],
+        "set": [set_id],
+        "rule": [choices.rule if set_id == choices.set_id else ""],  # committees' rules differ
         "ends": [format_timestamp(choices.ends, ctx.zone)],
     }
     return await _show_form(ctx, filled)
