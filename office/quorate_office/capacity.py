@@ -2,15 +2,16 @@
 
 import time
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 
 from quorate_client import Client, LocalError
 from quorate_common.messages import Message
-from quorate_common.sample_members import is_practice
+from quorate_common.sample_members import GROUP, is_practice
 from quorate_counting.definition import Definition
 from quorate_counting.pitfalls import find_pitfalls
+from quorate_counting.rounds import says_runoff
 from quorate_office.letters.mailing import under_way
 from quorate_office.mail.packing import room_to_gain
 from quorate_office.mail.queue import MailQueue
@@ -53,6 +54,8 @@ def capacity_warnings(
             return []
         warnings += import_warnings(codes)
         directory = Directory(client, codes)
+        if not says_runoff(definition.title):  # that must have the first round's groups
+            warnings += left_out_warnings(directory.counts().by_group, definition.groups)
         counts = directory.counts(definition.groups)
         if definition.named_voters:
             without_email = sum(not member.email for member in voters)
@@ -73,6 +76,15 @@ def capacity_warnings(
                     room += room_to_gain(client, queue)
             warnings += _store_warnings(mails, max(room, 0))
     return warnings
+
+
+def left_out_warnings(sizes: Mapping[str, int], groups: Collection[str]) -> Iterator[Message]:
+    """Yield a warning if most members are in none of `groups`. `sizes` has those of all groups."""
+    members = sum(size for group, size in sizes.items() if group != GROUP)
+    count = members - sum(sizes.get(group, 0) for group in groups)
+    if count * 2 > members and groups and not is_practice(groups):
+        text = f"{count} of the {members} members cannot vote, because their groups are left out"
+        yield Message(text, code="most-left-out", count=count, members=members)
 
 
 def _named_voter_warnings(definition: Definition, voters: Sequence[Member]) -> list[Message]:

@@ -1,13 +1,16 @@
 """The groups with which a new election or meeting begins: those of the last one.
 
 A group that is new since then is left out, like one that was left out on purpose. So a form that
-uses this must name the groups that it leaves out.
+uses this must name the groups that it leaves out. A run-off or a repeat sets no precedent: it has
+the groups of an earlier election, which may be one district.
 """
 
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
+from itertools import islice
 
 from quorate_client import Client, ElectionState
 from quorate_common.sample_members import is_practice
+from quorate_counting.rounds import MAX_GAP_US, is_named_after
 from quorate_office.election_sets import election_or_set
 from quorate_proto.v1.election_pb2 import Election
 
@@ -33,11 +36,26 @@ def usual_groups(client: Client, groups: Collection[str], *, is_meeting: bool = 
 def _of_last_election(client: Client) -> list[str]:
     elections = list(filter(_is_precedent, client.list_elections(past_decisions=False)))
     elections.sort(key=lambda election: election.end_time.ToMicroseconds(), reverse=True)
-    latest = [client.get_election(election.name) for election in elections[:_MAX_COMPARED]]
+    first_rounds = (
+        election for election in elections if not _follows_another(client, election, elections)
+    )
+    latest = [client.get_election(first.name) for first in islice(first_rounds, _MAX_COMPARED)]
     last = max(latest, key=lambda election: election.announce_time.ToMicroseconds(), default=None)
     if last is not None and last.part_of:
         last = election_or_set(client, last.part_of)
     return [] if last is None else list(last.groups)
+
+
+def _follows_another(client: Client, election: Election, elections: Sequence[Election]) -> bool:
+    """Return whether an election is the run-off or the repeat of one of the others."""
+    label = (election.name, election.title)
+    ends_us = election.end_time.ToMicroseconds()
+    for other in elections:  # the nodes link run-offs, but only its title tells a repeat
+        is_recent = 0 < ends_us - other.end_time.ToMicroseconds() <= MAX_GAP_US
+        is_alike = is_recent and other.groups == election.groups
+        if is_alike and is_named_after(label, (other.name, other.title)):
+            return True
+    return client.get_rounds(election.name).HasField("earlier")
 
 
 def _is_precedent(election: Election) -> bool:

@@ -7,8 +7,9 @@ import pytest
 from quorate_client import ElectionState, MeetingState
 from quorate_client.meeting_models import MeetingSummary
 from quorate_common.sample_members import GROUP
+from quorate_office.capacity import left_out_warnings
 from quorate_office.elections.usual_groups import usual_groups
-from quorate_proto.v1.election_pb2 import Election
+from quorate_proto.v1.election_pb2 import Election, GetRoundsResponse, Round
 
 GROUPS = ["Guests", "Juniors", "Seniors"]
 
@@ -27,11 +28,12 @@ def meeting(starts_us, group):
     )
 
 
-def cluster_with(*elections, meetings=()):
+def cluster_with(*elections, meetings=(), runoffs=()):
     by_name = {held.name: held for held in elections}
     return SimpleNamespace(
         list_elections=lambda **_: elections,
         get_election=by_name.__getitem__,
+        get_rounds=lambda name: GetRoundsResponse(earlier=Round() if name in runoffs else None),
         get_roll_head=lambda: SimpleNamespace(takes_details=True),
         list_meetings=lambda: meetings,
     )
@@ -74,3 +76,31 @@ def test_meeting_follows_the_last_meeting_or_else_the_last_election():
     assert usual_groups(cluster, GROUPS, is_meeting=True) == ["Juniors"]
     assert usual_groups(cluster, GROUPS) == ["Seniors"]
     assert usual_groups(cluster_with(meetings=meetings), GROUPS) == ["Juniors"]
+
+
+def test_run_offs_set_no_precedent_however_many_there_are():
+    runoffs = [election(day, ["Juniors"]) for day in range(2, 20)]
+    names = [runoff.name for runoff in runoffs]
+    cluster = cluster_with(election(1, ["Juniors", "Seniors"]), *runoffs, runoffs=names)
+    assert usual_groups(cluster, GROUPS) == ["Juniors", "Seniors"]
+    assert usual_groups(cluster, GROUPS, is_meeting=True) == ["Juniors", "Seniors"]
+
+
+@pytest.mark.parametrize(
+    ("day", "title", "expected"),
+    [(9, "Repeat: Youth", ["Juniors", "Seniors"]), (366, "Youth 2031", ["Juniors"])],
+)
+def test_repeat_sets_no_precedent_but_next_years_election_does(day, title, expected):
+    youth = election(1, ["Juniors"], title="Youth")
+    general = election(2, ["Juniors", "Seniors"], title="Board")
+    later = election(day, ["Juniors"], title=title)
+    assert usual_groups(cluster_with(youth, general, later), GROUPS) == expected
+
+
+@pytest.mark.parametrize(
+    ("groups", "counts"),
+    [(["Guests"], [39]), (["Juniors"], [51]), (["Seniors"], []), ([], []), ([GROUP], [])],
+)
+def test_warning_comes_only_if_most_members_are_left_out(groups, counts):
+    sizes = {"Guests": 21, "Juniors": 9, "Seniors": 30, GROUP: 5}
+    assert [warning.params["count"] for warning in left_out_warnings(sizes, groups)] == counts

@@ -25,6 +25,7 @@ from quorate_counting.definition import (
 )
 from quorate_counting.questions import MAX_TEXT_BYTES, QuestionError
 from quorate_counting.rules import Quorum
+from quorate_office.capacity import left_out_warnings
 from quorate_office.elections import practice
 from quorate_office.elections.usual_groups import usual_groups
 from quorate_office.mail.meeting_mail import Untold
@@ -222,7 +223,8 @@ async def _create(ctx: DeskContext, terms: MeetingTerms) -> Response:
     name, warnings = await ctx.desk.run(
         lambda client: create(client, ctx.desk.codes(), terms, names, ctx.action_id)
     )
-    return after_saving(ctx, warnings, name)
+    left_out = left_out_warnings(await count_groups(ctx), terms.groups)
+    return after_saving(ctx, [*warnings, *left_out], name)
 
 
 async def _change(ctx: DeskContext, meeting: Meeting, terms: MeetingTerms) -> Response:

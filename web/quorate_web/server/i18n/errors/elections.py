@@ -122,6 +122,9 @@ TEXTS = {
         "count heads, or a meeting's attendance."
     ),
     # Warnings about a draft's rules
+    "most-left-out": lazy(
+        "%(count)s of the %(members)s members cannot vote, because their groups are left out."
+    ),
     "yes-no-by-lot": lazy(
         "Question %(number)s is counted as an election between Yes and No, so a tie would go by "
         "lot. To have it adopted or rejected, choose “Motion” under “How it is counted”."
