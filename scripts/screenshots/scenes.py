@@ -302,6 +302,7 @@ def meeting(club: Club) -> None:
     page = desk.open("/meeting/settings")
     page.check("[name='proxies'][value='yes']")
     _fill(page, {"title": "Annual meeting", "quorum": "1/2", "max_proxies": "2"})
+    page.select_option("[name=quorum_is]", "more_than")
     desk.press("#save")
     name = _name_on(page)
     for motion in (DINGHY, "Shall the accounts for 2026 be approved?"):

@@ -1,8 +1,9 @@
 """One question of the election form, converted to and from its table in an election file.
 
 A field has the name of its key in the file. A rule has three: `majority` for the amount,
-`majority_is` for the comparison and `majority_of` for the base. The fields of a choice's details
-begin with `cM_`. They name their choice, so they survive when the choices are reordered.
+`majority_is` for the comparison and `majority_of` for the base. The comparison is empty until the
+officer has chosen one. The fields of a choice's details begin with `cM_`. They name their choice,
+so they survive when the choices are reordered.
 """
 
 import re
@@ -18,8 +19,10 @@ from quorate_counting.questions import (
     NONE_OF_THE_ABOVE,
     YES_NO_GRADES,
     Question,
+    QuestionError,
 )
 from quorate_counting.registry import PLURALITY, CountingMethod, find_method
+from quorate_counting.rules import Threshold
 from quorate_office.election_toml import ANSWER_FIELDS, Table, question_settings
 from quorate_web.desk.fields import FieldError, FormError, read_lines, read_number, read_paragraphs
 from quorate_web.server.i18n import lazy
@@ -33,6 +36,13 @@ CUMULATIVE_NUMBERS = ("votes", "max_per_candidate")
 NO_QUORUM = "0"
 _BASE_KEYS = {"quorum": "by", "majority": "of", "heads_majority": "of", "threshold": ""}
 """For each rule, the key of its table that says what the amount is a share of."""
+_HALF_OR_MORE = lazy(
+    "Is exactly half enough? Choose “more than” if it is not, or “at least” if it is."
+)
+_TIE_OR_MORE = lazy(
+    "Is exactly half enough? Choose “more than” for the usual majority. With “at least”, a tie is "
+    "enough."
+)
 _OPTIONAL_FLAG = {None: "", True: "yes", False: "no"}
 _DETAILS = ("statement", "link", "photo")
 _DETAILS_FIELD = re.compile(r"c([0-9]{1,3})_([a-z]+)")
@@ -159,7 +169,7 @@ def _optional_settings(prefix: str, fields: Fields, choices: Sequence[str]) -> T
     for name in FLAGS:
         settings[name] = bool(fields.get(name))
     for name in _BASE_KEYS:
-        settings[name] = rule_table(name, fields)
+        settings[name] = rule_table(name, fields, prefix)
     for name in ("id", "ties", "default_option"):
         settings[name] = fields.get(name, "").strip()
     settings["groups"] = groups_of(fields)
@@ -174,28 +184,54 @@ def _optional_settings(prefix: str, fields: Fields, choices: Sequence[str]) -> T
     return {name: value for name, value in settings.items() if value}
 
 
-def rule_table(name: str, fields: Fields) -> Table:
-    """Convert the fields of a quorum, a majority or a threshold. Empty if there is no rule."""
+def rule_table(name: str, fields: Fields, prefix: str = "") -> Table:
+    """Convert the fields of a quorum, a majority or a threshold. Empty if there is no rule.
+
+    Raises FormError for exactly half without a comparison, since statutes mean either by it.
+    """
     amount = fields.get(name, "").strip()
     rule = Table()
     if percent := re.fullmatch(r"([0-9]+) ?%", amount):
         amount = f"{percent[1]}/100"
+    chosen_comparison = fields.get(f"{name}_is")
+    if _is_half(amount) and not chosen_comparison:
+        question = _TIE_OR_MORE if name.endswith("majority") else _HALF_OR_MORE
+        raise FormError(FieldError(f"{prefix}{name}_is", question))
     if amount:
-        comparison = "more_than" if fields.get(f"{name}_is") else "at_least"
+        comparison = "more_than" if chosen_comparison == "more_than" else "at_least"
         rule[comparison] = int(amount) if re.fullmatch("[0-9]{1,16}", amount) else amount
     if base := fields.get(f"{name}_of"):
         rule[_BASE_KEYS[name]] = base
     return rule
 
 
+def _is_half(amount: str) -> bool:
+    try:
+        threshold = Threshold.from_json({"at_least": amount})
+    except QuestionError:
+        return False  # it is refused later, with the whole table
+    return threshold.numerator * 2 == threshold.denominator
+
+
+def with_any_comparisons(fields: Fields) -> Fields:
+    """Return the question with a comparison for each rule, for a preview that asks nothing."""
+    unchosen = [f"{name}_is" for name in _BASE_KEYS if not fields.get(f"{name}_is")]
+    return {**fields, **dict.fromkeys(unchosen, "at_least")}
+
+
 def rule_fields(name: str, rule: Mapping[str, object]) -> dict[str, str]:
     """Return the fields of a rule, from its canonical form."""
     amount = str(rule.get("at_least") or rule.get("more_than", ""))
+    comparison = ""
+    if "more_than" in rule:
+        comparison = "more_than"
+    elif _is_half(amount):  # any other stays unchosen, so the form asks if it is changed to half
+        comparison = "at_least"
     if amount.endswith("/100"):
         amount = amount.replace("/100", "%")
     return {
         name: amount,
-        f"{name}_is": "more_than" if "more_than" in rule else "",
+        f"{name}_is": comparison,
         f"{name}_of": str(rule.get(_BASE_KEYS[name], "")),
     }
 
