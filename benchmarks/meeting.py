@@ -283,7 +283,7 @@ class Benchmark(Demo):
             cast_s = await hall.cast_all(ledger, rng, **pace)
         closed = time.monotonic()
         self._display.show(f"{kind}: acknowledged after {cast_s:.1f} s")
-        await chair.click("/meeting/close", vote=name)
+        await chair.click("/meeting/close", vote=name, sure="yes")
         explained = ""
         if "down" in kind:
             await asyncio.sleep(IDLE_S)

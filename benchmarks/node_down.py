@@ -99,7 +99,7 @@ class Meeting(Demo):
         members = len(hall.phones) + hall.proxies
         self.times[f"{kind} vote"].append(cast_s / members)
         closed = time.monotonic()
-        await chair.click("/meeting/close", vote=name)
+        await chair.click("/meeting/close", vote=name, sure="yes")
         async with running([chair.project()]):
             await chair.until(text, 'class="verdict')
         if kind == "a secret":

@@ -213,7 +213,7 @@ def test_absent_owners_are_represented_as_they_instructed(chromium, house, pictu
 
     kill_group(house.desks[1])
     house.run("meeting check-in agm Ida")
-    house.run("meeting open agm")
+    house.run("meeting open agm --yes")
     sees(ben, "You are excluded")
     ada.reload()
     sees(ada, "may be out of date. Ask", "stale")

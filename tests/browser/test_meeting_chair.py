@@ -169,20 +169,40 @@ def test_paper_voter_costs_the_chair_four_clicks_from_the_second_vote_on_and_get
     assert "Ada held your proxy" in text_of(represented)
 
 
+def test_proxy_is_ticked_with_its_holder_unless_it_has_a_tick_of_its_own(chair):
+    page = chair.begin(MOTION)
+    meeting("proxy", "agm", "Ben", "--to", "Ada")
+    chair.click("Show of hands", "Tick members")
+    unticked = page.locator("#unticked strong")
+    expect(unticked).to_have_text("7")
+    page.get_by_label("Ada: No", exact=True).check()
+    expect(page.get_by_label("Ben: No", exact=True)).to_be_checked()
+    expect(unticked).to_have_text("5")
+    page.get_by_label("Ben: Abstain").check()
+    page.get_by_label("Ada: Did not vote").check()
+    expect(page.locator("[data-holder] :checked")).to_have_attribute("aria-label", "Ben: Abstain")
+    page.get_by_label("Ada: No", exact=True).check()
+    page.get_by_role("radio", name="Yes").check()
+    chair.click("Show the outcome")
+    assert not barriers(page, "the list for a show of hands")
+    chair.click("Enter the result")
+    chair.sees_votes(yes=10, no=2)
+
+
 def test_the_next_step_is_on_the_screen_and_votes_keep_their_numbers(chair):
     election = f'[[questions]]\ntext = "Chair?"\nchoices = {[*WEIGHTS]}\nmethod = "plurality"\n'
     long = MOTION.replace("Renew the roof?", "Renew the roof? " * 60)
     page = chair.begin(f'{election}majority.at_least = "2/3"\n{long}{MOTION * 18}')
     chair.click("Open the vote")
     cast(dict(zip(PHONES, (0, 0, 1, 1, 2), strict=True)))
-    chair.click("Close the vote")
+    chair.click("Close the vote", "Close the vote anyway")
     chair.sees("run-off")
     for step in ("Open the run-off", "Open the vote"):
         expect(page.get_by_role("button", name=step)).to_be_in_viewport(ratio=1)
     assert not barriers(page, "a result beside the next vote")
     chair.click("Open the run-off")
     cast(dict.fromkeys(PHONES, 0))
-    chair.click("Close the vote")
+    chair.click("Close the vote", "Close the vote anyway")
     chair.sees("Ada")
     chair.click("Show the agenda", "Add a motion")
     page.fill("[name='q0.text']", "Only the gutter?")
@@ -221,7 +241,7 @@ def test_items_without_a_vote_have_the_same_numbers_everywhere(chair, server):
     expect(projected).to_have_text("Report")
     chair.open("/meeting?name=agm")
     chair.open_vote()
-    chair.click("Close the vote")
+    chair.click("Close the vote", "Close the vote anyway")
     chair.sees("dopted")
     chair.click("Repeat this vote")
     numbers = ["1", "1a", "2", "2a", "3"]

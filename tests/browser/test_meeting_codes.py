@@ -56,7 +56,7 @@ class Club:
 
     def close(self, outcome: str) -> None:
         self.desk.open(CHAIR)
-        self.desk.press("Close the vote")
+        self.desk.close_vote()
         eventually(lambda: outcome in self.desk.open(CHAIR), outcome)
 
 

@@ -146,7 +146,7 @@ class Owners:
 
     def vote(self, number, choices, papers=()):
         name = f"agm-{number}"
-        self.run(f"meeting open agm {name}")
+        self.run(f"meeting open agm {name} --yes")
         self.cast(name, choices)
         assert self.client.close_election(name)
         if papers:

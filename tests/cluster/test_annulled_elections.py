@@ -78,7 +78,7 @@ def test_small_print_of_a_removed_election_gives_the_reason(club):
 def test_amendments_take_the_number_of_their_motion_and_are_marked_in_the_mail(club):
     club.plan("agm")
     club.invite("agm")
-    club.run("meeting begin agm")
+    club.run("meeting begin agm --yes")
     club.run("meeting check-in agm Ada Bo")
     for wording in ("Cut it", "Add the roof"):
         club.run(f"meeting add agm '{wording}' --amends 1")

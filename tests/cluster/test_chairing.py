@@ -128,6 +128,8 @@ def test_impossible_totals_are_refused_and_named_members_are_added_up(owners):
     assert "'Flo' was not entitled" in owners.run("hands 1 --member no=Flo --yes", 6)
     assert "two choices" in owners.run("hands 1 --member no=Bob --member abstain=Bob --yes", 6)
     line = "hands 1 --member against=Bob --member abstain=Eve --member none=Cyd --yes"
+    assert "not named: 2; say how they voted with --others" in owners.run(line, 6)
+    line += " --others for"
     assert "'No' 74.50 (9.3%)" in owners.run(line)
     assert owners.run(f"{line} --json")["result"]["questions"][0]["counts"] == [32550, 7450, 30000]
     assert "800.00 yes" in owners.run("hands 2 --others for --yes")
@@ -137,9 +139,64 @@ def test_impossible_totals_are_refused_and_named_members_are_added_up(owners):
     owners.follow("Tick members")
     [eve] = [str(it.number) for it in owners.client.list_voters() if it.name == "Eve"]
     shown = desk.press("Show the outcome", {"hand1": eve})
+    assert "Say how the members without a tick voted. They are 4." in shown
+    shown = desk.press("Show the outcome", {"others": "0"})
+    assert "Members without a tick: 4. They count as “Yes”." in shown
     assert "500, which is 62.5% of what those entitled hold" in shown
     desk.press("Enter the result")
     assert "500 yes, 300 no" in owners.chair("Fence?")
+
+
+def test_hand_of_a_member_or_a_guest_counts_for_their_proxies(owners):
+    assert "similar name: Dan" in owners.run("proxy Flo --to Dann --guest", 6)
+    owners.run("proxy Flo --to Dann --guest --yes")
+    owners.run("check-in Dann")
+    owners.run("add Roof? --one-vote-each")
+    form = owners.desk.open(f"/meeting/hands?name={owners.name}&vote=1")
+    assert "Ada also votes for: Eve Dann also votes for: Flo" in form
+    typed = {"heads0": "3", "heads1": "1"}
+    assert "include the proxies (2)" in owners.desk.press("Show the outcome", typed)
+    listed = "Ada Eve (proxy: Ada) Bob Cyd Dan Dann Guest Flo (proxy: Dann)"
+    assert listed in owners.follow("Tick members")
+    entered = owners.run("hands 1 --member no=Ada --member no=Dann --others for --yes")
+    assert "not named, and count as for: 3" in entered
+    assert "Rejected: 3 yes, 3 no" in entered
+
+
+def test_desk_records_a_guest_who_resembles_a_member_only_when_told_so(owners):
+    owners.desk.open(f"/meeting/proxies?name={owners.name}")
+    typed = {"member": "Flo", "holder": "Dann", "guest": "yes"}
+    assert "similar name: Dan" in owners.desk.press("Save the proxy", typed)
+    assert len(owners.meeting.proxies) == 1
+    owners.desk.press("Save the proxy", {"unlike": "yes"})
+    assert len(owners.meeting.proxies) == 2
+
+
+def test_script_puts_an_unamended_motion_only_with_yes(owners):
+    owners.run("add 'Spend 900?' --roll-call")
+    assert owners.run("add 'Only 800?' --amends 1 --json")["roll_call"]
+    owners.run("open")
+    assert "nobody has voted" in owners.run("close", 2)
+    owners.cast("Bob", YES)
+    assert "still missing: 4 of 5" in owners.run("close")
+    refusal = owners.run("open", 2)
+    assert "has not been reworded" in refusal
+    assert "quorate meeting reword" in refusal
+    assert "confirm with --yes" in refusal
+    assert owners.meeting.votes[1].state == VoteState.PREPARED
+    [warning] = owners.run("open --yes --json")["warnings"]
+    assert "has not been reworded" in warning
+
+
+def test_desk_asks_again_if_a_further_proxy_is_lost_before_the_chair_confirms(owners):
+    desk = owners.desk
+    owners.run("add Contract? --exclude Ada --exclude Bob")
+    owners.chair()
+    assert "Eve has no vote" in desk.press("Open the vote")
+    owners.run("proxy Flo --to Bob")
+    assert "Flo has no vote" in desk.press("Open the vote anyway")
+    assert owners.meeting.current is None
+    assert "Voting is open" in desk.press("Open the vote anyway")
 
 
 def test_repeating_an_interrupted_entry_of_hands_finishes_it_and_changes_no_other(owners, office):
@@ -175,7 +232,7 @@ def test_the_preview_is_the_result_of_a_double_majority_and_a_runoff_follows_han
     assert "the choices are" in owners.run("hands 2 --total Anne=2 --yes", 2)
     owners.run("hands 2 --total ann=2 --total Ben=2 --total Cy=1 --yes")
     owners.run("runoff 2")
-    assert "Ben" in owners.run("hands 3 --total Ann=1 --total Ben=3 --abstain 1 --yes")
+    assert "Ben" in owners.run("hands 2a --total Ann=1 --total Ben=3 --abstain 1 --yes")
     assert [it.ballots for it in owners.meeting.votes] == [5, 5, 5]
 
 
@@ -239,7 +296,11 @@ def test_the_chair_shows_a_motion_and_sees_who_is_missing_and_who_voted_how(owne
     owners.cast("Ada", YES, owners.meeting.proxies[0].card)
     assert "Not voted yet Ada Cyd Dan All votes" in owners.chair()
     assert "Cyd" not in owners.projector()
-    desk.press("Close the vote")
+    assert "still missing: 3 of 5" in desk.press("Close the vote")
+    assert owners.meeting.current.state == VoteState.OPEN
+    desk.press("Close the vote anyway")
+    assert "Ballots cast: 2 of 5" in owners.chair("Adopted")
+    assert "Ballots cast: 2 of 5" in owners.projector()
     names = "Yes (1) Eve (300 shares) (proxy: Ada) No (1) Bob (74.50 shares) Did not vote (3)"
     assert names in owners.chair("Adopted")
     desk.press("Put on the screen")
@@ -260,7 +321,8 @@ def test_a_vote_with_only_marks_closes_and_waits_for_its_papers(owners):
     assert client.mark_paper(vote, owners.letter("Cyd").number)
     assert "0 of 5 ballots are in · 1 on paper" in owners.chair()
     assert "Eve (proxy: Ada) Voting on paper Cyd" in desk.text
-    assert "Paper 1 of 1" in desk.press("Close the vote")
+    assert "still missing: 4 of 5" in desk.press("Close the vote")
+    assert "Paper 1 of 1" in desk.press("Close the vote anyway")
     assert "Open the vote" not in owners.chair()
     assert "Paper 1 of 1" in owners.follow("Enter the paper ballots")
     assert "The paper ballots are being counted." in owners.projector()
@@ -277,7 +339,8 @@ def test_a_vote_with_only_marks_closes_and_waits_for_its_papers(owners):
     assert "Papers entered: 1 of 1" in owners.projector()
     desk.press("Open the vote")
     owners.cast("Bob", YES)
-    desk.press("Close the vote")  # without marks, that is all
+    desk.press("Close the vote")
+    desk.press("Close the vote anyway")  # without marks, that is all
     owners.chair("Adopted")
 
 
@@ -293,6 +356,7 @@ def test_a_secret_vote_is_counted_by_itself_once_its_papers_are_finished(owners)
         client.seal_vote(client.get_sealed_election(vote), [[YES]], file, by=key)
         assert client.cast_sealed(file).is_cast
     assert main(["paper", "mark", vote, "Cyd"]) == 0
+    assert "confirm with --yes" in owners.run("close", 2)
     assert "Only 2 voted online" in desk.press("Close the vote")
     assert "would not be counted" not in desk.text
     assert "Paper 1 of 1" in desk.press("Close the vote anyway")
@@ -309,6 +373,7 @@ def test_a_paper_voter_is_offered_in_the_next_vote_and_marked_only_on_request(ow
     assert "Mark for paper" not in desk.press("Open the vote")
     assert main(["paper", "mark", owners.meeting.current.name, "Cyd"]) == 0
     desk.press("Close the vote")
+    desk.press("Close the vote anyway")
     desk.press("No", times=2)
     desk.press("Confirm and finish", {"teller1": "Tom", "teller2": "Una", "sure": "yes"})
     owners.chair("Rejected")

@@ -90,7 +90,7 @@ def create(desk: Officer, title: str, **settings: str) -> None:
 
 def close(desk: Officer, meeting: str, expected: str) -> None:
     desk.open(f"/meeting?name={meeting}")
-    desk.press("Close the vote", times=2)
+    desk.close_vote(times=2)
     eventually(lambda: expected in desk.open(f"/meeting?name={meeting}"), expected)
 
 

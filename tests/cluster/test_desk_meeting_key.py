@@ -57,7 +57,7 @@ def test_a_second_desk_counts_the_vote_that_the_first_one_opened(tmp_path):
                 return desk.browser.post("/meeting/secret/restore", data=data, files=files).text
 
             assert "does not have the key" in desk.open(CHAIR)
-            desk.press("Close the vote")
+            desk.close_vote()
             eventually(lambda: hall.client.get_sealed_election(vote).response.waits_for, "a board")
             stuck = desk.open(f"/election?name={vote}")
             assert "There is evidence of a problem" in stuck

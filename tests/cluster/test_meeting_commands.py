@@ -73,7 +73,7 @@ class Secretary:
         Path("meeting.toml").write_text(FILE.format(name=name))
         self("meeting create meeting.toml")
         if present:
-            self(f"meeting begin {name}")
+            self(f"meeting begin {name} --yes")
             self(f"meeting check-in {name} " + " ".join(f"m{n:02}@" for n in range(1, present + 1)))
 
     def key(self, number):
@@ -192,7 +192,7 @@ def test_a_file_with_decomposed_letters_is_saved_once_and_a_misspelled_group_is_
     assert run.json("meeting create typo.toml")["outcome"] == "UNCHANGED"
 
 
-def test_candidates_who_miss_the_majority_go_to_a_runoff(run, monkeypatch):
+def test_candidates_who_miss_the_majority_go_to_a_runoff(run):
     run.create("board", present=20)
     names = "--candidate Ann --candidate Ben --candidate Cyn"
     added = run.json(f"meeting add board 'Who?' {names} --majority 'more than 1/2' --position 1")
@@ -203,18 +203,14 @@ def test_candidates_who_miss_the_majority_go_to_a_runoff(run, monkeypatch):
     assert run.json("meeting runoff board 1")["questions"][0]["choices"] == ["Ann", "Ben"]
 
     assert re.search(r"PLACE +NO .* 3 +2 +board-1", run("meeting show board"), re.DOTALL)
-    minutes = run.json("meeting minutes board --vote-note 1a=Close --vote-note 3=Late")
+    minutes = run.json("meeting minutes board --vote-note 1a=Close --vote-note board-1=Late")
     assert [each["note"] for each in minutes["votes"]] == [None, "Close", "Late", None]
-    assert "warning: place 3 in the list is vote 2 (board-1" in run.notes
-    monkeypatch.setattr("quorate_cli.options.prompts.in_terminal", lambda: True)
-    monkeypatch.setattr("quorate_cli.options.prompts.agrees", lambda _: False)
     for verb in ("remove", "reword", "open", "repeat", "runoff"):
-        assert re.search(r"(?s)board-1.*board-2", run(f"meeting {verb} board 3", 130))
-    run("meeting minutes board --vote-note 3=Wrong", 130)
-    run("meeting add board 'Only the first rule?' --position 4")
+        assert re.search(r"(?s)board-1.*board-2", run(f"meeting {verb} board 3", 6))
+    run("meeting minutes board --vote-note 3=Wrong", 6)
+    inserted = run.json("meeting add board 'Only the first rule?' --position 4")
     assert "new numbers" in run.notes
-    monkeypatch.setattr("quorate_cli.options.prompts.agrees", lambda _: True)
-    assert "first rule" in run("meeting remove board 4")
+    assert "first rule" in run(f"meeting remove board {inserted['vote']}")
     run("meeting remove board board-1")
     assert "new numbers" in run.notes
 

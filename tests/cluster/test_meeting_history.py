@@ -77,8 +77,9 @@ def hall(office, capsys):
 def test_commands_and_the_minutes_name_the_member_whose_proxy_is_excluded(hall):
     assert f"Dora {DORA}" in hall.run("add Contract? --exclude Carl")
     assert DORA not in hall.run("add Both? --exclude Carl --exclude Dora")
-    assert f"Dora {DORA}" in hall.run("open")
-    hall.run("close")
+    assert f"Dora {DORA}" in hall.run("open", 2)
+    hall.run("open --yes")
+    hall.run("close --yes")
     assert "because their proxy was excluded Dora (Carl)" in hall.page("/minutes")
     lost = [each["lost_proxies"] for each in hall.run("minutes --json")["votes"]]
     assert lost == [[{"member": "Dora", "holder": "Carl"}], []]
@@ -89,8 +90,8 @@ def test_deleting_a_vote_keeps_its_lost_proxies_and_annulled_totals_in_the_minut
         "add Contract? --exclude Carl",
         "add Build?",
         "add Paint?",
-        "open",
-        "close",
+        "open --yes",
+        "close --yes",
         "proxy Emil --to Carl",  # too late for the first vote
         "hands 2 --for 250 --against 850 --yes",
         "annul 2 --reason Swapped --yes",
@@ -133,7 +134,7 @@ def test_a_suspended_proxy_is_not_among_the_lost_ones(hall):
         hall.run(line)
     move = ["roll", "edit", "Fay", "--codes", "letters.csv", "--group"]
     assert main([*move, "friends"]) == 0
-    for line in ("add Contract? --exclude Carl", "open", "close", "end --yes"):
+    for line in ("add Contract? --exclude Carl", "open --yes", "close --yes", "end --yes"):
         hall.run(line)
     assert main([*move, "members"]) == 0
     [vote] = hall.run("minutes --json")["votes"]
@@ -144,9 +145,9 @@ def test_desk_opens_no_vote_before_it_has_named_the_lost_proxies(hall):
     hall.run("add Contract? --exclude Carl")
     assert f"Dora {DORA}" in hall.page()
     hall.run("proxy Emil --to Carl")  # at the door, after the chair's page was loaded
-    assert "That was not done" in hall.desk.press("Open the vote")
+    assert "Not yet" in hall.desk.press("Open the vote")
     assert ("Emil" in hall.desk.text, hall.states()) == (True, [VoteState.PREPARED])
-    hall.desk.press("Open the vote")
+    hall.desk.press("Open the vote anyway")
     assert hall.states() == [VoteState.OPEN]
 
 

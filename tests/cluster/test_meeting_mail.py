@@ -196,7 +196,7 @@ def test_results_list_every_item_and_the_minutes_outlast_the_mail_records(manage
     for line in (
         f"add {name} 'Report of the board' --no-vote",
         f"add {name} 'Sell the attic?'",
-        f"begin {name}",
+        f"begin {name} --yes",
         f"check-in {name} Ann Ben Dee",
         f"hands {name} 1 --for 215 --against 85 --yes",
         f"hands {name} 2 --for 300 --against 0 --yes",
@@ -334,7 +334,7 @@ def test_scheduled_reminder_goes_out_only_before_the_meeting(manager):
     manager.server.mails.clear()
     manager.run(f"mail schedule {name} --run")
     assert len(manager.server.mails) == 3
-    manager.run(f"meeting begin {name}")
+    manager.run(f"meeting begin {name} --yes")
     mailer.set_reminders(name, [datetime.now(UTC)])
     assert not mailer.due_reminders(manager.client)
     assert not mailer.reminders(name)
@@ -347,7 +347,7 @@ def test_results_have_the_outcome_of_a_secret_vote(manager):
     for line in (
         f"key {name}",
         f"add {name} 'Dismiss the manager?' --secret --one-vote-each",
-        f"begin {name}",
+        f"begin {name} --yes",
         f"check-in {name} Ann Ben Cyn",
         f"open {name}",
     ):
@@ -371,7 +371,7 @@ def test_results_name_the_items_with_a_ballot_of_the_reader_or_their_proxy(manag
     name = manager.name
     manager.plan()
     for line in (
-        f"begin {name}",
+        f"begin {name} --yes",
         f"check-in {name} Ann Dee",
         f"proxy {name} Cyn --to Dee",
         f"open {name}",

@@ -216,6 +216,7 @@ def test_the_desk_asks_for_a_rule_and_every_page_states_it(chair, desk):
     desk.press("Save and open", {"q0.text": "Paint it?"})
     chair.cast("hall", Ada=NO, Dan=YES, Eve=YES)
     desk.press("Close the vote")
+    desk.press("Close the vote anyway")
     eventually(lambda: "2 yes, 4 no" in desk.open("/meeting?name=hall"), "the result")
     for page in ("projector", "minutes"):
         assert "By weight" in desk.open(f"/meeting/{page}?name=hall")
@@ -239,7 +240,7 @@ def test_the_chair_chooses_for_rare_weights_and_is_warned_before_closing(chair, 
     assert "withheld" in chair("meeting add rare 'Lease?' --secret").err
     chair("meeting open rare")
     chair.cast("rare", **ballots)
-    assert "withheld" in chair("meeting close rare").err
+    assert "withheld" in chair("meeting close rare --yes").err
     chair("meeting add rare 'Let?' --secret --count-every-ballot")
     chair("meeting open rare")
     chair.cast("rare", Ada=NO, Dan=YES)
@@ -254,7 +255,7 @@ def test_every_way_of_closing_a_vote_without_ballots_is_guarded(chair, desk):
     chair("meeting open empty")
     desk.open("/election?name=empty-1")
     assert "Nobody has voted yet. To stop" in desk.press("End voting now", {"sure": "yes"})
-    assert "warning: nobody has voted" in chair("meeting close empty").err
+    assert "warning: nobody has voted" in chair("meeting close empty --yes").err
     chair("meeting open empty")
     chair.cast("empty", Ada=YES)
     assert "cannot be counted" in chair("election close empty-2 --yes").err

@@ -394,7 +394,7 @@ def test_a_secret_vote_is_counted_when_the_desks_server_dies(
     go_on(officer, since := time.monotonic())
     vote(*invited[3:5])
     officer.open(CHAIR)
-    officer.press("Close the vote")
+    officer.close_vote()
     restored = officer.browser.post(
         "/meeting/secret/restore",
         data={"name": "agm", "passphrase": fields["words"]},

@@ -147,7 +147,8 @@ def test_a_secret_ballot_is_cast_opened_and_audited(pc):
 @on_windows
 def test_a_meeting_ends_in_its_minutes(pc):
     (pc.folder / "meeting.toml").write_text(MEETING)
-    for line in ("create meeting.toml", "begin agm", "check-in agm 李娜", "open agm", "close agm"):
+    lines = ["create meeting.toml", "begin agm --yes", "check-in agm 李娜"]
+    for line in (*lines, "open agm", "close agm --yes"):
         pc.type(f"meeting {line}")
     pc.type("meeting minutes agm --output minutes.html")
     assert "李娜" in (pc.folder / "minutes.html").read_text("utf-8")

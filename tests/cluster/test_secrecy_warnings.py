@@ -124,7 +124,7 @@ def test_few_papers_and_the_online_voter_of_their_weight_are_named(run, desk, cl
     assert few not in run("paper mark hall-1 Big3")
     desk.open("/meeting?name=hall")
     assert "Only 1 voted online with the weight 5." in desk.press("Close the vote")
-    assert "only 1 voted online with the weight 5." in run("meeting close hall")
+    assert "only 1 voted online with the weight 5." in run("meeting close hall --yes")
     totals = "--total No=1@5 --total spoilt=1@5 --missing 1"
     said = run(f"paper enter hall-1 {totals} --teller Tom --teller Una --yes")
     assert "a spoilt answer marks a paper" in said

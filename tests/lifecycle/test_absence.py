@@ -148,7 +148,7 @@ def test_request_or_decision_on_an_outdated_page_is_refused(planned):
     desk = planned.desk
     holder = planned.holder.name
     assert holder not in member.post()
-    planned.run("reword", 1, "Sell the boat?")
+    planned.run("reword", 1, "Sell the boat?", "--new-meaning")
     assert "The agenda has changed" in member.send(holder, 0, 1, 2)
     assert not planned.stored
     member.send(holder)
@@ -195,7 +195,7 @@ def test_officer_says_what_a_rewording_means_and_member_and_holder_are_told(plan
     assert "has changed" not in member.post()
 
     messages = []
-    words = ["meeting", "reword", planned.name, "1", "Sell the yacht?"]
+    words = ["meeting", "reword", planned.name, "1", "Sell the yacht?", "--new-meaning"]
     planned.installation.run(*words, messages=messages)
     assert "no longer count: 1" in " ".join(messages)
     assert re.search("check your instructions.*Earlier wording: ", member.post())
@@ -213,7 +213,7 @@ def test_instructions_go_with_the_proxy_and_end_with_their_vote(planned):
     planned.member.send(planned.holder.name, 0, 1, 2)
     planned.accept()
     *_, last = planned.stored[0].instructions.values()
-    planned.run("reword", 3, "--secret", "--one-vote-each")
+    planned.run("reword", 3, "--secret", "--one-vote-each", "--new-meaning")
     # Another process reads the files, since closing one here would release our locks on it.
     grep = ["grep", "-l", last.wording, *planned.installation.folder.glob("office.sqlite*")]
     assert not subprocess.run(grep, capture_output=True, check=False).stdout
@@ -332,7 +332,7 @@ def test_list_of_requests_reflects_proxy_limit_chair_and_unsent_mail(planned, mo
     wait_until(lambda: "Tell them yourself" in planned.requests(), "the mail is given up")
     messages = []
     planned.installation.run("meeting", "begin", planned.name, messages=messages)
-    assert "requests for a proxy that wait: 1" in messages[0]
+    assert "request for a proxy waits: 1" in messages[0]
 
 
 @pytest.mark.extended
@@ -343,7 +343,9 @@ def test_an_absent_members_request_waits_again_once_its_proxy_has_ended(planned)
         planned.installation.run("meeting", "begin", planned.name, messages=messages)
         paths = "/meeting", "/meeting/door", "/meeting/proxies"
         messages += [planned.desk.open(f"{path}?name={planned.name}") for path in paths]
-        return {"for a proxy that wait: 1" in message for message in messages}
+        return {
+            bool(re.search("for a proxy (that wait|waits): 1", message)) for message in messages
+        }
 
     planned.member.send(planned.holder.name, 0)
     planned.accept()
@@ -372,10 +374,10 @@ def test_the_chair_and_the_sheet_report_instructions_for_an_earlier_wording(plan
     planned.run("begin")
     planned.run("check-in", planned.holder.number)
     assert "earlier wording" not in desk.open(chair)
-    planned.run("reword", 1, "Sell the boat?")
+    planned.run("reword", 1, "Sell the boat?", "--new-meaning")
     assert desk.open(f"/meeting/instructions?name={planned.name}").count("wording has changed") == 1
     assert "earlier wording: 1." in desk.open(chair)
-    planned.run("open")
+    planned.run("open", "--yes")
     planned.run("check-in", planned.person.number)  # the holder keeps this ballot
     assert "earlier wording: 1." in desk.open(chair)
 
@@ -462,7 +464,7 @@ def test_a_file_may_amend_a_vote_with_instructions_but_not_shift_it(planned):
             save_agenda(planned, *items)
         assert (planned.meeting.agenda, planned.stored[0].instructions) == before
     for items in ("ACB", "YCBD"):
-        save_agenda(planned, *items)
+        save_agenda(planned, *items, options=["--new-meaning"])
         assert [item.draft.title for item in planned.meeting.agenda] == [*items]
         assert planned.stored[0].instructions == before[1]
 
@@ -474,7 +476,9 @@ def test_a_file_keeps_instructions_only_if_the_officer_calls_it_a_correction(pla
     planned.member.send("", 0)
     save_agenda(planned, "Sell the boat?", options=["--same-meaning"])
     assert not planned.stored[0].outdated_votes(planned.meeting)
-    save_agenda(planned, "Sell the yacht?")
+    with pytest.raises(RefusedError, match="--same-meaning to keep them, or --new-meaning"):
+        save_agenda(planned, "Sell the yacht?")
+    save_agenda(planned, "Sell the yacht?", options=["--new-meaning"])
     assert planned.stored[0].outdated_votes(planned.meeting)
 
 
@@ -482,5 +486,5 @@ def test_a_file_keeps_instructions_only_if_the_officer_calls_it_a_correction(pla
 def test_a_file_that_makes_a_vote_secret_deletes_its_instructions(planned, monkeypatch):
     monkeypatch.setattr(proxies, "proxy_requests", Mock(meetings_with_requests=lambda _: []))
     planned.member.send("", 0, 1)
-    save_agenda(planned, "A, secret = true")
+    save_agenda(planned, "A, secret = true", options=["--new-meaning"])
     assert [*planned.stored[0].instructions] == [f"{planned.name}-2"]

@@ -7,14 +7,10 @@ from typing import Annotated
 
 import typer
 
-from quorate_cli.options import prompts
 from quorate_cli.options.actions import print_warnings
 from quorate_cli.options.common import Settings, file_option, name_argument
 from quorate_cli.options.mail_account import as_option_error, with_given
-from quorate_cli.output import console
 from quorate_client import Client, LocalError, Meeting
-from quorate_counting.display import quoted
-from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.meetings import weighting
 from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.votes import find_item
@@ -26,9 +22,7 @@ from quorate_record.anonymity import UNMASKS
 MEMBER_HELP = "A name or a part of it, a member number or an e-mail address."
 
 MeetingArgument = Annotated[str, name_argument("MEETING", "The meeting's name.")]
-VoteArgument = Annotated[
-    str, name_argument("VOTE", "The vote's name, place, or number such as 2a.")
-]
+VoteArgument = Annotated[str, name_argument("VOTE", "The vote's name, or its number such as 2a.")]
 MemberArgument = Annotated[str, name_argument("MEMBER", MEMBER_HELP)]
 CodesOption = Annotated[
     Path | None,
@@ -90,29 +84,9 @@ def find_members(
     return directory, [members.find(text) for text in typed]
 
 
-def vote_name(client: Client, name: str, which: str | None, *, asks: bool = True) -> str:
-    """Return the name of the vote that was typed, if any. Raises LocalError.
-
-    A typed digit is a place in the list. After an inserted vote such as 2a, that differs from the
-    number on the screens, and gets a warning. With `asks`, a terminal asks too: that is for
-    commands that change something without a question of their own.
-    """
-    if not which:
-        return ""
-    meeting = client.get_meeting(name)
-    vote = find_item(meeting, which)
-    numbers = vote_numbers(meeting)
-    if which not in {vote.name, numbers[vote.name]}:
-        with_that_number = [item for item in meeting.agenda if numbers[item.name] == which]
-        descriptions = [
-            f"vote {numbers[item.name]} ({item.name}, {quoted(item.draft.title)})"
-            for item in (vote, *with_that_number)
-        ]
-        contrast = ", not ".join(descriptions)
-        console.warn(f"place {which} in the list is {contrast}; give the vote's name instead")
-        if asks and prompts.in_terminal():
-            prompts.confirm(f"Go on with {vote.name}?", yes=False)
-    return vote.name
+def vote_name(client: Client, name: str, which: str | None) -> str:
+    """Return the name of the vote that was typed, if any. Raises LocalError."""
+    return find_item(client.get_meeting(name), which).name if which else ""
 
 
 def print_vote_warnings(

@@ -14,8 +14,8 @@ SameMeaningOption = Annotated[
     bool | None,
     typer.Option(
         "--same-meaning/--new-meaning",
-        help="Whether absent members' instructions stay for a new wording. Default: a terminal "
-        "asks, and in a script they no longer count.",
+        help="Whether absent members' instructions stay for a new wording. If there are any, a "
+        "terminal asks, and a script must say.",
     ),
 ]
 
@@ -28,28 +28,28 @@ class MeaningQuestion:
         self._notes = list[str]()
         self.warnings = list[str]()
 
-    def is_correction(self, rewording: Rewording) -> bool:
-        """Return whether a vote keeps its meaning. Without an option or a terminal, it does not."""
+    def is_correction(self, rewording: Rewording) -> bool | None:
+        """Return whether a vote keeps its meaning, or None without an option or a terminal."""
         name = rewording.vote.name
         count = rewording.instructions
+        answer = self._same_meaning
+        if answer is None and rewording.needs_decision and prompts.in_terminal():
+            answer = _ask(rewording)
+
         if rewording.deletes_instructions:
             self.warnings.append(f"{name}: a secret vote takes no instructions; deleted: {count}")
-        if not rewording.needs_answer:
-            return bool(self._same_meaning)
-
-        is_undecided = self._same_meaning is None and rewording.places is not None
-        if self._same_meaning or (is_undecided and prompts.in_terminal() and _ask(rewording)):
+        elif rewording.needs_answer and answer:
             self._notes.append(f"{name}: instructions of absent members that stay: {count}")
             for old, new in rewording.respelled:
                 self._notes.append(f"{name}: those for {quoted(old)} now count for {quoted(new)}")
-            return True
-
-        warning = f"{name}: instructions of absent members that no longer count: {count}"
-        if is_undecided and not prompts.in_terminal():
-            warning += "; to keep them, restore the wording, and correct it with --same-meaning"
-        self.warnings.append(warning)
-        self._notes.append(f"{name}: before the meeting, `quorate mail correction` asks them again")
-        return False
+        elif rewording.needs_answer:
+            self.warnings.append(
+                f"{name}: instructions of absent members that no longer count: {count}"
+            )
+            self._notes.append(
+                f"{name}: before the meeting, `quorate mail correction` asks them again"
+            )
+        return answer
 
     def report(self) -> None:
         """Print the effects, once the change is saved."""
@@ -62,6 +62,11 @@ def _ask(rewording: Rewording) -> bool:
         f"Absent members' instructions for {rewording.vote.name}: {rewording.instructions}",
         f"Before: {whole_wording_of(rewording.vote.draft)}",
         f"After:  {whole_wording_of(rewording.new)}",
+    )
+    if rewording.deletes_instructions or rewording.places is None:
+        prompts.confirm("This change ends the instructions. Save it?", yes=False)
+        return False
+    console.print_note(
         "1  The meaning is the same. The instructions stay, and the minutes note the correction.",
         "2  The meaning changes. The instructions no longer count.",
     )

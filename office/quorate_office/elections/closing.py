@@ -1,8 +1,8 @@
 """Reasons not to close an election or a meeting's vote yet, though the nodes allow it.
 
 An objection means that closing would leave the vote without a result. A warning means that it
-would withhold or reveal some ballots. While there is an objection, the desk does not close the
-vote. The command line prints it, and asks only if there is a terminal, so that scripts go on.
+would withhold or reveal some ballots, or that a meeting's ballots are still missing. While there
+is an objection, the desk does not close the vote, and a command asks or needs --yes.
 """
 
 from collections.abc import Collection, Sequence
@@ -26,23 +26,40 @@ from quorate_proto.v1.election_pb2 import Election
 from quorate_record.anonymity import ONLINE_CODES
 from quorate_record.formats.meeting_vote import MIN_BALLOTS
 
+_ABOUT_TURNOUT = {"vote-ballots-missing", "proxies-few-people", "proxies-few-people-of"}
+"""The codes of warnings that only say that few have voted, though every ballot will count."""
+
 
 class Doubt(NamedTuple):
-    """An objection to closing, or warnings, which the desk lets the officer overrule."""
+    """An objection to a step, or warnings, which the desk lets the officer overrule.
+
+    `vote` is the name of the vote, in a doubt about opening one.
+    """
 
     messages: Sequence[Message]
     is_objection: bool
+    vote: str = ""
+
+    @property
+    def stops_scripts(self) -> bool:
+        """Whether the step needs consent even where nobody can be asked.
+
+        Members need not vote, and a script cannot call on them. So a low turnout does not stop it.
+        """
+        return any(message.code not in _ABOUT_TURNOUT for message in self.messages)
 
 
 def doubt_about_closing(client: Client, vote: str) -> Doubt | None:
-    """Return an objection to closing a vote now, or else the warnings about its secrecy."""
+    """Return an objection to closing a vote now, or else the warnings about it."""
     if election_set := find_whole(client, vote):
         return _doubt_about_parts(client, election_set)
     if objection := objection_to_closing(client, vote):
         return Doubt([objection], is_objection=True)
     with suppress(NotFound):  # closing it reports that
         election = client.get_election(vote, as_officer=True)
-        if warnings := closing_warnings(election) or _too_few_ballots(client, election):
+        warnings = closing_warnings(election) or _too_few_ballots(client, election)
+        warnings += _missing_ballots(client, election)
+        if warnings:
             return Doubt(warnings, is_objection=False)
     return None
 
@@ -104,6 +121,21 @@ def objection_to_closing(client: Client, election: str) -> Message | None:
             least=MIN_BALLOTS,
         )
     return None
+
+
+def _missing_ballots(client: Client, election: Election) -> list[Message]:
+    """Return a warning if members who may vote in a meeting's open vote have not yet done so."""
+    if not election.meeting:
+        return []
+    vote = client.get_meeting(election.meeting).vote(election.name)
+    if vote is None or vote.presence is None or vote.state != VoteState.OPEN:
+        return []
+    entitled = vote.presence.voting.voters
+    missing = entitled - vote.ballots - vote.paper_marks
+    if missing <= 0:
+        return []
+    text = f"ballots that are still missing: {missing} of {entitled}"
+    return [Message(text, code="vote-ballots-missing", missing=missing, entitled=entitled)]
 
 
 def _withholds_all(client: Client, vote: MeetingVote) -> bool:

@@ -13,9 +13,11 @@ only by their numbers.
 | Keys and codes | `meeting_key`, `codes` |
 | Absent members | `absence`, `proxy_requests`, `request_overview`, `rewording` |
 | The door | `members`, `door`, `door_lists`, `guests`, `walk_ins` |
-| Chairing | `chairing`, `votes`, `secret`, `hands`, `guards`, `overview`, `chair_overview` |
+| Chairing | `chairing`, `votes`, `secret`, `hands`, `guards`, `doubts` |
+| The chair's page | `overview`, `chair_overview` |
 | Amending | `amendments` |
 | Afterwards | `minutes`, `attendance`, `participants`, `audit` |
 
-A change that the cluster refuses raises `refusals.MeetingRefused`.
+A change that the cluster refuses raises `refusals.MeetingRefused`. A step that the chair must
+confirm raises `doubts.DoubtError`.
 """

@@ -242,7 +242,10 @@ def accept(  # noqa: PLR0913 - a request, and the decision
             raise local_error("the name is missing", code="name-missing")
         replace = request.state == "waiting"
         if is_guest:
-            _, given = door.give_proxy_to_guest(directory, name, member, holder, replace=replace)
+            # The page proposes a member of a similar name, so the officer has ruled that out.
+            _, given = door.give_proxy_to_guest(
+                directory, name, member, holder, replace=replace, despite_look_alikes=True
+            )
         else:
             given = door.give_proxy(directory, name, member, members.find(holder), replace=replace)
         change_requests(client, folder, meeting, {number: record_card})

@@ -4,12 +4,20 @@ from pathlib import Path
 
 from quorate_client import ActionOutcome, Client, Meeting, MeetingVote, VoteResult
 from quorate_client.errors import local_error
+from quorate_common.messages import Message
 from quorate_office.agenda_numbers import amendment_name
+from quorate_office.elections.closing import Doubt
 from quorate_office.meetings.amendments import note_rewording
+from quorate_office.meetings.doubts import Accepts, require_accepted
 from quorate_office.meetings.minutes_notes import forget_note
 from quorate_office.meetings.proxy_requests import follow_meeting
 from quorate_office.meetings.refusals import MeetingRefused, require
-from quorate_office.meetings.rewording import plan_rewording, record_rewording, require_correction
+from quorate_office.meetings.rewording import (
+    check_meaning,
+    count_instructions,
+    plan_rewording,
+    record_rewording,
+)
 from quorate_office.meetings.votes import is_unopened
 from quorate_office.meetings.weighting import keep_rule
 from quorate_record.meetings import MAX_MEETING_VOTES, VoteDraft
@@ -69,13 +77,14 @@ def reword_vote(  # noqa: PLR0913 - a vote, its place, and what the officer saw
     *,
     position: int = 0,
     seen: str | None = None,
-    is_correction: bool = False,
+    is_correction: bool | None = None,
 ) -> VoteResult:
     """Change or move a vote that has not opened, unless somebody has changed it meanwhile.
 
     `seen` is the hexadecimal digest of the draft that the officer began with, if that was earlier.
     A repeat with it changes nothing. `folder` keeps the former wording for the minutes.
-    With `is_correction`, the meaning is the same, and absent members' instructions stay.
+    With `is_correction`, the meaning is the same, and absent members' instructions stay. A change
+    that could end any raises LocalError while that is None.
     """
     if seen is not None and vote.draft == draft and not position:
         return VoteResult(ActionOutcome.DONE, name=vote.name)
@@ -84,9 +93,8 @@ def reword_vote(  # noqa: PLR0913 - a vote, its place, and what the officer saw
     if seen not in {None, old_digest.hex()} and old_digest != draft.digest:
         raise MeetingRefused(ActionOutcome.DRAFT_CHANGED)
     rewording = plan_rewording(client, folder, meeting, vote, draft)
-    if is_correction:
-        require_correction(folder, rewording)
-    record_rewording(client, folder, meeting, rewording, is_correction=is_correction)
+    check_meaning(folder, rewording, is_correction=is_correction)
+    record_rewording(client, folder, meeting, rewording, is_correction=bool(is_correction))
     result = client.put_vote(
         meeting.name,
         draft,
@@ -110,10 +118,18 @@ def show_vote(client: Client, meeting: str, name: str) -> None:
         require(client.show_vote(meeting, name))
 
 
-def remove_vote(client: Client, meeting: Meeting, name: str, folder: Path | None = None) -> None:
-    """Delete a vote that has not opened, and the note on it that `folder` has for the minutes."""
+def remove_vote(
+    client: Client, meeting: Meeting, name: str, folder: Path, *, accepts: Accepts | None = None
+) -> None:
+    """Delete a vote that has not opened, and its instructions and its note in `folder`.
+
+    `accepts` gets a doubt if it has instructions.
+    """
+    vote = meeting.vote(name)
+    if vote and is_unopened(vote) and (count := count_instructions(folder, meeting, vote)):
+        warning = Message(f"{name}: this deletes the instructions of absent members ({count})")
+        require_accepted(Doubt([warning], is_objection=False), accepts)
     require(client.delete_vote(meeting.name, name))
-    if folder is not None:
-        forget_note(client, folder, meeting, name)
-        follow_meeting(client, folder, meeting.name)
+    forget_note(client, folder, meeting, name)
+    follow_meeting(client, folder, meeting.name)
     keep_rule(client, meeting)

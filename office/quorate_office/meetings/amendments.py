@@ -20,6 +20,8 @@ from typing import NamedTuple
 
 from quorate_client import AuditLog, Client, LocalError, Meeting, MeetingVote, VoteDraft, VoteState
 from quorate_client.validation import from_microseconds
+from quorate_common.messages import Message
+from quorate_counting.display import quoted
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sentences import Translate
 from quorate_office.agenda_numbers import amendments_to, holdings_of, vote_numbers
@@ -260,6 +262,17 @@ def was_edited_since(
         if is_edit and row.object["vote"] in names and row.at > opened:
             return True
     return False
+
+
+def describe_unanswered(amendment: Amendment, motion_number: str) -> Message:
+    """Return why an amendment awaits the chair's answer. The desk has a form for that instead."""
+    if amendment.outcome == Outcome.ADOPTED:
+        problem = f"was adopted, and vote {motion_number} has not been reworded for it"
+    elif amendment.is_in_wording:
+        problem = f"is no longer adopted, but vote {motion_number} was reworded for it"
+    else:
+        problem = f"is undecided, and comes before vote {motion_number}"
+    return Message(f"amendment {amendment.number}, {quoted(amendment.wording)}, {problem}")
 
 
 def describe_outcome(amendment: Amendment, gettext: Translate) -> str:

@@ -9,6 +9,7 @@ from quorate_office.mail.queue import MailQueue
 from quorate_office.meetings import guards, participants, secret
 from quorate_office.meetings.codes import follow_members
 from quorate_office.meetings.door import end_stale_proxies
+from quorate_office.meetings.doubts import Accepts, require_accepted
 from quorate_office.meetings.meeting_key import retire
 from quorate_office.meetings.proxy_requests import follow_meeting
 from quorate_office.meetings.refusals import MeetingRefused, require
@@ -28,12 +29,15 @@ class Ending(NamedTuple):
     """The secret votes that are not counted yet. The meeting's key stays while there are any."""
 
 
-def begin_meeting(client: Client, name: str, codes: CodeList | None = None) -> bool:
+def begin_meeting(
+    client: Client, name: str, codes: CodeList | None = None, *, accepts: Accepts | None = None
+) -> bool:
     """Begin a meeting, so that members can check in. Return False if it had begun already.
 
-    Raises MeetingRefused and LocalError.
+    `accepts` gets any `guards.doubt_about_beginning`. Raises MeetingRefused and LocalError.
     """
     meeting = client.get_meeting(name)
+    require_accepted(guards.doubt_about_beginning(client, meeting), accepts)
     follow_members(client, codes, meeting)
     is_new = meeting.state != MeetingState.OPEN
     if is_new:

@@ -191,16 +191,26 @@ def _require_free_holder(meeting: Meeting, holder: int) -> None:
             raise MeetingRefused(ActionOutcome.ANOTHER_VOTE_OPEN)
 
 
-def give_proxy_to_guest(
-    directory: Directory, meeting: str, member: Member, name: str, *, replace: bool = False
+def give_proxy_to_guest(  # noqa: PLR0913 - a proxy, and the officer's two answers
+    directory: Directory,
+    meeting: str,
+    member: Member,
+    name: str,
+    *,
+    replace: bool = False,
+    despite_look_alikes: bool = False,
 ) -> tuple[Member, GivenProxy]:
-    """Like `give_proxy`, for the guest of this name. A new one stays only if the proxy is given."""
+    """Like `give_proxy`, for the guest of this name. A new one stays only if the proxy is given.
+
+    A misspelt member would become a guest who never checks in, and the proxy would not count. So a
+    new name that is like a member's raises LocalError, unless `despite_look_alikes`.
+    """
     _require_member(member)
     current = directory.client.get_meeting(meeting)
     follow_members(directory.client, directory.codes, current)
     with directory.codes.locked():
         is_new = find_guest(directory, current, name) is None
-        guest = add_guest(directory, current, name)
+        guest = add_guest(directory, current, name, despite_look_alikes=despite_look_alikes)
         try:
             return guest, give_proxy(directory, meeting, member, guest, replace=replace)
         except MeetingRefused:

@@ -1,11 +1,11 @@
 """Members who lose their vote because the holder of their proxy is excluded from it.
 
 A vote can exclude members, for example for a conflict of interest. An excluded member cannot vote
-for others either. The chair is warned of such *lost proxies*, and the minutes name them.
+for others either. The chair is asked about such *lost proxies*, and the minutes name them.
 """
 
 import json
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Sequence
 
 from quorate_client import AuditLog, Client, Meeting, MeetingVote
 from quorate_common.messages import Message
@@ -16,9 +16,6 @@ from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
 from quorate_proto.signing.encoding import FieldReader, to_base64
 from quorate_record.meetings import Proxy
-
-Review = Callable[[Mapping[int, Message]], None]
-"""Gets the `warnings` before a vote opens, if there are any. It raises to keep the vote shut."""
 
 
 def lost_proxies(proxies: Iterable[Proxy], excluded: Collection[int]) -> list[Proxy]:

@@ -23,9 +23,9 @@ from quorate_office.meetings.minutes_notes import wording_of
 from quorate_office.meetings.proxy_requests import follow_meeting, standing_requests
 from quorate_office.meetings.rewording import (
     Rewording,
+    check_meaning,
     plan_rewording,
     record_rewording,
-    require_correction,
 )
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
@@ -50,7 +50,7 @@ def save_meeting(
     written: WrittenMeeting,
     *,
     replaces: bool = False,
-    is_correction: Callable[[Rewording], bool] = lambda _: False,
+    is_correction: Callable[[Rewording], bool | None] = lambda _: None,
 ) -> Saved:
     """Create the meeting and the votes that the cluster lacks.
 
@@ -242,7 +242,7 @@ def _record_rewordings(
     folder: Path,
     known: Meeting,
     drafts: _Drafts,
-    is_correction: Callable[[Rewording], bool],
+    is_correction: Callable[[Rewording], bool | None],
 ) -> None:
     """Store the wordings that the file replaces, once none of them can be refused."""
     rewordings = [
@@ -251,8 +251,9 @@ def _record_rewordings(
     ]
     corrected = set[str]()
     for rewording in rewordings:
-        if is_correction(rewording):
-            require_correction(folder, rewording)
+        keeps_meaning = is_correction(rewording)
+        check_meaning(folder, rewording, is_correction=keeps_meaning)
+        if keeps_meaning:
             corrected.add(rewording.vote.name)
     for rewording in rewordings:
         is_corrected = rewording.vote.name in corrected

@@ -1,6 +1,6 @@
 """Checks for the chair's steps: those that must wait, and those that are almost always a mistake.
 
-The checks before closing a vote are in `elections.closing`, since elections have them too.
+The questions before opening and closing a vote are in `doubts`.
 """
 
 from datetime import timedelta
@@ -9,6 +9,7 @@ from quorate_client import ActionOutcome, Client, Meeting, MeetingState, Meeting
 from quorate_client.validation import from_microseconds
 from quorate_common.messages import Message
 from quorate_counting.decision import check_quorum
+from quorate_office.elections.closing import Doubt
 from quorate_office.meetings.refusals import MeetingRefused
 
 DOORS_OPEN_BEFORE = timedelta(hours=3)
@@ -21,6 +22,17 @@ def is_early(client: Client, meeting: Meeting) -> bool:
         return False
     starts = from_microseconds(meeting.terms.starts_us)
     return client.cluster_clock() < starts - DOORS_OPEN_BEFORE
+
+
+def doubt_about_beginning(client: Client, meeting: Meeting) -> Doubt | None:
+    """Return a warning if it is too early to begin a meeting."""
+    if not is_early(client, meeting):
+        return None
+    effect = "dates the minutes today"
+    if meeting.terms.max_proxies:
+        effect += ", and closes the members' proxy form"
+    text = f"the planned start is still far away; beginning now {effect}, which cannot be undone"
+    return Doubt([Message(text)], is_objection=False)
 
 
 def require_papers_finished(meeting: Meeting) -> None:

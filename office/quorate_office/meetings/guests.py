@@ -11,6 +11,7 @@ from quorate_client import Client, Meeting, PutRollBatchOutcome, RollChange
 from quorate_client.errors import local_error
 from quorate_counting.display import quoted
 from quorate_office.meetings.members import MeetingMembers, as_guest
+from quorate_office.meetings.walk_ins import look_alikes
 from quorate_office.roll.credentials import END_OF_NUMBERS, FIRST_NUMBER
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.electorates.announced import guests_of
@@ -34,7 +35,9 @@ def find_guest(directory: Directory, meeting: Meeting, name: str) -> Member | No
     return next((guest for guest in guests if name_key(guest.display_name) == key), None)
 
 
-def add_guest(directory: Directory, meeting: Meeting, name: str) -> Member:
+def add_guest(
+    directory: Directory, meeting: Meeting, name: str, *, despite_look_alikes: bool = False
+) -> Member:
     """Return the guest of this name, who is added if there is none. Raises LocalError."""
     name = tidy(name)
     electorate = meeting.terms.meeting_id
@@ -42,6 +45,8 @@ def add_guest(directory: Directory, meeting: Meeting, name: str) -> Member:
     with directory.codes.locked():  # or a double click would add two
         if known := find_guest(directory, meeting, name):
             return known
+        if not despite_look_alikes:
+            _refuse_look_alikes(directory, name)
         if len(guests_of(directory.client, electorate)) >= MAX_GUESTS:
             text = f"a meeting has at most {MAX_GUESTS:,} guests"
             raise local_error(text, code="guests-full", most=MAX_GUESTS)
@@ -62,6 +67,17 @@ def add_guest(directory: Directory, meeting: Meeting, name: str) -> Member:
     if result.outcome != PutRollBatchOutcome.DONE:
         raise refusal(result)
     return as_guest(Voter(name=login, display_name=name, number=number, key_pairs=1))
+
+
+def _refuse_look_alikes(directory: Directory, name: str) -> None:
+    if similar := look_alikes(directory, name):
+        names = ", ".join(member.display_name for member in similar)
+        raise local_error(
+            f"the member list has a similar name: {names}; if you mean that member, name them "
+            "without --guest, and otherwise add --yes",
+            code="guest-alike",
+            names=names,
+        )
 
 
 def _check_name(directory: Directory, meeting: Meeting, name: str) -> None:

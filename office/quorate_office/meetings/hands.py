@@ -6,6 +6,8 @@ totals, and `enter_hands` stores them. That may be long after the hands were rai
 Rule 1: whatever can be refused is checked before an open vote is annulled.
 Rule 2: an annulled vote stays in the minutes, and its copy takes the totals.
 Rule 3: each step first looks at what is done, so a repeat finishes an interrupted entry.
+Rule 4: a hand also counts for the members whom its owner represents, unless they are named apart.
+Rule 5: nobody counts for a choice by default. The chair says how the unnamed members voted.
 """
 
 from bisect import bisect_left
@@ -41,8 +43,9 @@ from quorate_counting.questions import Question
 from quorate_counting.rules import Presence
 from quorate_counting.shares import WeightUnit
 from quorate_office.agenda_numbers import amended_motion
+from quorate_office.elections.closing import Doubt
 from quorate_office.elections.drafting import election_or_empty
-from quorate_office.meetings import exclusions, guards, votes
+from quorate_office.meetings import doubts, exclusions, guards, votes
 from quorate_office.meetings.codes import follow_members
 from quorate_office.meetings.later_changes import changes_since, have_members_changed
 from quorate_office.meetings.members import MeetingMembers
@@ -71,6 +74,7 @@ class HandsPlan:
         has_changed: whether members or weights have changed since. The nodes count with today's.
         weights: the weight of each entitled member, by number.
         lost: the proxies that do not count, because their holders are excluded.
+        holders: the holder of each proxy that counts, by the member who gave it.
     """
 
     meeting: Meeting
@@ -80,6 +84,7 @@ class HandsPlan:
     has_changed: bool = False
     weights: Mapping[int, int] = field(default_factory=dict[int, int])
     lost: Sequence[Proxy] = ()
+    holders: Mapping[int, int] = field(default_factory=dict[int, int])
 
     @property
     def definition(self) -> Definition:
@@ -102,9 +107,9 @@ class HandsPlan:
         return self.question.blank and not self.question.counting_method.is_motion
 
     @property
-    def choice_of_others(self) -> int | None:
-        """The default for the `others` of `add_up`: yes on a motion, and otherwise no vote."""
-        return 0 if self.question.counting_method.is_motion else None
+    def not_voting(self) -> int:
+        """The index that `add_up` takes for not voting. The one before it is for blank votes."""
+        return len(self.question.choices) + 1
 
     @property
     def is_entered(self) -> bool:
@@ -115,6 +120,13 @@ class HandsPlan:
     def annuls(self) -> bool:
         """Whether the vote is open, and will be annulled."""
         return self.vote.state == VoteState.OPEN
+
+
+class AddedUp(NamedTuple):
+    """The result of `add_up`. `unnamed` is the number of members who count as its `others`."""
+
+    hands: Hands
+    unnamed: int
 
 
 class Entered(NamedTuple):
@@ -172,10 +184,11 @@ def plan_hands(client: Client, meeting: str, which: str, *, held_us: int = 0) ->
         raise MeetingRefused(ActionOutcome.VOTE_INVALID, objection)
     vote = _chain_of_copies(current, vote)[-1]
     if _is_entered(vote) and vote.presence:
-        weights = dict[int, int]()
+        plan = HandsPlan(current, vote, vote.presence, vote.opened_us)
         with suppress(NotFound):  # the attendance is deleted
-            weights = _entitled_weights(client.get_entitled(meeting, vote.name))
-        return HandsPlan(current, vote, vote.presence, vote.opened_us, weights=weights)
+            entitled = client.get_entitled(meeting, vote.name)
+            plan = replace(plan, weights=_entitled_weights(entitled), holders=_holders(entitled))
+        return plan
 
     if vote.state in {VoteState.CLOSED, VoteState.PUBLISHED}:
         raise _vote_over_error(vote)
@@ -199,6 +212,7 @@ def plan_hands(client: Client, meeting: str, which: str, *, held_us: int = 0) ->
         has_changed=have_members_changed(client, current, held_us),
         weights=_entitled_weights(entitled),
         lost=exclusions.lost_proxies(entitled.proxies, vote.draft.excluded),
+        holders=_holders(entitled),
     )
 
 
@@ -227,8 +241,20 @@ def first_held_us(meeting: Meeting, which: str) -> int:
     return annulled[-1].opened_us if annulled and meeting.ended_us else 0
 
 
-def cautions(client: Client, codes: CodeList | None, plan: HandsPlan) -> list[Message]:
-    """Return the warnings to show before the chair confirms: lost proxies, and later changes."""
+def doubt_about_hands(
+    client: Client, folder: Path, codes: CodeList | None, plan: HandsPlan
+) -> Doubt | None:
+    """Return the doubt about entering a show of hands. An unanswered amendment is an objection."""
+    if plan.is_entered:
+        return None
+    objections = doubts.unanswered_amendments(client, folder, plan.meeting, plan.vote)
+    messages = [*objections, *_warnings(client, folder, codes, plan)]
+    return Doubt(messages, bool(objections), plan.vote.name) if messages else None
+
+
+def _warnings(
+    client: Client, folder: Path, codes: CodeList | None, plan: HandsPlan
+) -> list[Message]:
     meeting = plan.meeting
     warnings = list[Message]()
     if plan.lost:
@@ -237,12 +263,22 @@ def cautions(client: Client, codes: CodeList | None, plan: HandsPlan) -> list[Me
     if plan.vote.draft.roll_call:
         text = "this amendment is a roll call, as its motion is; a show of hands names nobody"
         warnings.append(Message(text, code="hands-drops-roll-call"))
-    if plan.held_us and not plan.is_entered:
+    ballots = plan.vote.ballots + plan.vote.paper_marks
+    if plan.annuls and ballots:
+        text = f"this annuls the open vote and its ballots ({ballots}); the minutes show both votes"
+        warnings.append(Message(text, code="hands-annuls", count=ballots))
+    if plan.held_us:
         original = _chain_of_copies(meeting, plan.vote)[0]
         warnings += changes_since(client, codes, meeting, original, plan.held_us)
-    if codes is not None and not plan.is_entered:
-        warnings += vote_warnings(client, codes.store.folder, meeting, plan.vote)
+    else:
+        warnings += doubts.waiting_requests(client, folder, meeting)
+    warnings += vote_warnings(client, folder, meeting, plan.vote)
     return warnings
+
+
+def _holders(entitled: EntitledSet) -> dict[int, int]:
+    counted = [proxy for proxy in entitled.proxies if proxy.card in entitled.voters]
+    return {proxy.member: proxy.holder for proxy in counted}
 
 
 def _entitled_weights(entitled: EntitledSet) -> dict[int, int]:
@@ -305,32 +341,68 @@ def read_total(text: str, measure: str, scale: Scale, page_mark: str = "") -> in
     return read_share(text, scale, page_mark=page_mark, is_total=True)
 
 
-def add_up(plan: HandsPlan, named: Iterable[tuple[int, int, str]], others: int | None) -> Hands:
-    """Return the totals for hands that were recorded member by member. Raises LocalError.
+def add_up(plan: HandsPlan, named: Iterable[tuple[int, int, str]], others: int | None) -> AddedUp:
+    """Return the totals for hands that were recorded person by person. Raises LocalError.
 
-    `named` has the index of the choice, the number and the name of each member. Everybody else who
-    is entitled counts for the choice `others`. The index after the last choice is for blank votes.
-    None, or a higher index, is for not voting.
+    `named` has the index of the choice, the number and the name of each member or guest. `others`
+    is the choice of everybody else who is entitled, and may be None only if nobody is left. After
+    the question's choices come the indexes of blank votes and of `plan.not_voting`.
     """
+    choices = _named_choices(plan, named)
+    for member, holder in plan.holders.items():
+        if holder in choices:
+            choices.setdefault(member, choices[holder])  # rule 4
+    unnamed = len(plan.weights.keys() - choices.keys())
+    if unnamed and others is None:  # rule 5
+        raise local_error(
+            f"members who are not named: {unnamed}; say how they voted with --others CHOICE, or "
+            "with --others none that they did not",
+            code="hands-others-missing",
+            count=unnamed,
+        )
+
+    heads = list[int]()
+    weights = list[int]()
+    for choice in range(plan.not_voting):
+        voters = [number for number in plan.weights if choices.get(number, others) == choice]
+        heads.append(len(voters))
+        weights.append(sum(plan.weights[number] for number in voters))
+    hands = Hands(
+        heads=tuple(heads) if "heads" in plan.measures else (),
+        weights=tuple(weights) if "weights" in plan.measures else (),
+    )
+    return AddedUp(hands, unnamed)
+
+
+def _named_choices(plan: HandsPlan, named: Iterable[tuple[int, int, str]]) -> dict[int, int]:
+    """Return the choice of each named person, by number. Raises LocalError."""
+    may_vote = {*plan.weights, *plan.holders.values()}  # a guest has no vote of their own
     choices = dict[int, int]()
     for choice, number, name in named:
-        if number not in plan.weights:
+        if number not in may_vote:
             text = f"{quoted(name)} was not entitled to vote; check the attendance"
             raise local_error(text, code="hands-not-entitled", name=name)
         if choices.setdefault(number, choice) != choice:
             text = f"{quoted(name)} is counted for two choices; keep one"
             raise local_error(text, code="hands-twice", name=name)
+    return choices
 
-    heads = list[int]()
-    weights = list[int]()
-    for choice in range(len(plan.question.choices) + 1):
-        voters = [number for number in plan.weights if choices.get(number, others) == choice]
-        heads.append(len(voters))
-        weights.append(sum(plan.weights[number] for number in voters))
-    return Hands(
-        heads=tuple(heads) if "heads" in plan.measures else (),
-        weights=tuple(weights) if "weights" in plan.measures else (),
+
+def warn_of_left_out(plan: HandsPlan, hands: Hands) -> list[Message]:
+    """Return a warning if typed totals may lack the proxies, whom nobody sees in the hall."""
+    voting = plan.presence.voting
+    if hands.heads:
+        is_short = sum(hands.heads) < voting.voters
+    else:
+        is_short = sum(hands.weights) < voting.weight
+    if not (is_short and plan.holders):
+        return []
+    count = len(plan.holders)
+    text = (
+        "the totals leave out some who were entitled; check that they include the proxies "
+        f"({count}), who count with their holders' hands"
     )
+    return [Message(text, code="hands-left-out", count=count)]
 
 
 def preview_hands(plan: HandsPlan, hands: Hands) -> Publication:
@@ -469,11 +541,12 @@ def enter_hands(  # noqa: PLR0913 - a vote, its totals, what the chair saw, and 
     shown: Publication | None = None,
     gettext: Translate = untranslated,
     codes: CodeList | None = None,
+    accepts: doubts.Accepts | None = None,
 ) -> Entered:
     """Enter a show of hands, after annulling its vote if that is open.
 
     `seen` and `codes` are as in `votes.open_vote`. The outcome must be that of the preview
-    `shown`. Raises MeetingRefused and LocalError.
+    `shown`. `accepts` gets any `doubt_about_hands`. Raises MeetingRefused and LocalError.
     """
     follow_members(client, codes, client.get_meeting(meeting))
     follow_meeting(client, folder, meeting)
@@ -485,6 +558,7 @@ def enter_hands(  # noqa: PLR0913 - a vote, its totals, what the chair saw, and 
     if shown and verdict_of(shown) != verdict_of(expected):
         text = "the attendance has changed, and with it the outcome; look at it again"
         raise MeetingRefused(ActionOutcome.ATTENDANCE_DIFFERS, Message(text, code="hands-changed"))
+    doubts.require_accepted(doubt_about_hands(client, folder, codes, plan), accepts)
 
     if plan.annuls:
         reason = gettext("Replaced by a show of hands.")

@@ -58,6 +58,11 @@ class Rewording(NamedTuple):
         return self.instructions > 0 and self.changes_words and not self.deletes_instructions
 
     @property
+    def needs_decision(self) -> bool:
+        """Whether it can end instructions that no amendment has ended, so an officer must say."""
+        return (self.needs_answer or self.deletes_instructions) and not self.follows_amendment
+
+    @property
     def places(self) -> Places | None:
         """The new places of the choices, or None if the change is more than a correction."""
         if self.follows_amendment:
@@ -109,7 +114,33 @@ def plan_rewording(
     return Rewording(vote, new, count_instructions(folder, meeting, vote), follows_amendment)
 
 
-def require_correction(folder: Path, rewording: Rewording) -> None:
+def check_meaning(folder: Path, rewording: Rewording, *, is_correction: bool | None) -> None:
+    """Raise LocalError unless the officer has said what becomes of instructions, and that can be.
+
+    `is_correction` is None if they have not said.
+    """
+    name = rewording.vote.name
+    count = rewording.instructions
+    if rewording.needs_decision and rewording.deletes_instructions and is_correction is not False:
+        raise local_error(
+            f"{name}: a secret vote takes no instructions, so this deletes those of absent members "
+            f"({count}); confirm that with --new-meaning",
+            code="rewording-deletes",
+            count=count,
+        )
+    if rewording.needs_decision and is_correction is None:
+        options = "--new-meaning to end them"
+        if rewording.places is not None:
+            options = f"--same-meaning to keep them, or {options}"
+        raise local_error(
+            f"{name}: absent members have given instructions ({count}); give {options}",
+            code="rewording-meaning-missing",
+        )
+    if is_correction:
+        _require_correction(folder, rewording)
+
+
+def _require_correction(folder: Path, rewording: Rewording) -> None:
     """Raise LocalError unless the instructions can stay."""
     if not has_store(folder):
         problem = "the instructions are beside the member list, which is not here; give --codes"

@@ -4,7 +4,7 @@ Each step first looks at what is done. So it can be repeated after an interrupti
 officer at the same time. A parameter `which` names a vote as the officer typed it; see `find_item`.
 """
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
@@ -30,11 +30,11 @@ from quorate_counting.rules import Majority
 from quorate_counting.write_ins import with_new_names
 from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.elections import manage
-from quorate_office.elections.closing import Doubt, doubt_about_closing
+from quorate_office.elections.closing import doubt_about_closing
 from quorate_office.elections.runoff import require_runoff, runoff_questions
 from quorate_office.lan import require_https
-from quorate_office.meetings import exclusions
 from quorate_office.meetings.codes import follow_members
+from quorate_office.meetings.doubts import Accepts, doubt_about_opening, require_accepted
 from quorate_office.meetings.guards import (
     lacks_quorum,
     require_no_other_vote,
@@ -60,10 +60,6 @@ class Opening(NamedTuple):
     vote: MeetingVote
     is_new: bool
     lacks_quorum: bool
-
-
-Check = Callable[[Meeting, MeetingVote], None]
-"""It is called right before a vote opens, and keeps it shut by raising an error."""
 
 
 def motion(text: str, majority: Majority | None = None) -> Question:
@@ -132,13 +128,33 @@ def find_vote(meeting: Meeting, which: str) -> MeetingVote:
 
 
 def find_item(meeting: Meeting, which: str) -> MeetingVote:
-    """Return an item by its name, its place from 1, or a number such as 2a. Raises LocalError."""
-    by_place = {str(place): vote for place, vote in enumerate(meeting.agenda, 1)}
-    by_name = {vote.name: vote for vote in meeting.agenda}
-    by_number = {number: by_name[name] for name, number in vote_numbers(meeting).items()}
-    if item := (by_number | by_place | by_name).get(which):
-        return item
-    raise local_error(f"the meeting has no vote {quoted(which)}", code="vote-unknown")
+    """Return an item by its name, a number such as 2a, or its place from 1. Raises LocalError."""
+    items = items_meant_by(meeting, which)
+    if not items:
+        raise local_error(f"the meeting has no vote {quoted(which)}", code="vote-unknown")
+    if len(items) > 1:
+        numbers = vote_numbers(meeting)
+        options = " or ".join(
+            f"{item.name} (vote {numbers[item.name]}, {quoted(item.draft.title)})" for item in items
+        )
+        raise LocalError(
+            f"{which} is one vote's place in the list, and another's number; give the name "
+            f"instead: {options}"
+        )
+    return items[0]
+
+
+def items_meant_by(meeting: Meeting, which: str) -> list[MeetingVote]:
+    """Return the item of this name, or else those in this place and with this number.
+
+    They are two after an inserted vote such as 2a, which moves the places and not the numbers.
+    """
+    if named := meeting.item(which):
+        return [named]
+    numbers = vote_numbers(meeting)
+    in_place = [item for place, item in enumerate(meeting.agenda, 1) if str(place) == which]
+    numbered = [item for item in meeting.agenda if numbers[item.name] == which]
+    return in_place + [item for item in numbered if item not in in_place]
 
 
 def current_vote(meeting: Meeting) -> MeetingVote | None:
@@ -195,14 +211,13 @@ def open_vote(  # noqa: PLR0913 - a vote, what the chair saw, and the officer's 
     seen: str | None = None,
     *,
     codes: CodeList | None = None,
-    review: exclusions.Review | None = None,
-    check: Check | None = None,
+    accepts: Accepts | None = None,
 ) -> Opening:
     """Open a vote, by default the next, unless it is open. Raises MeetingRefused and LocalError.
 
     `seen` is the hexadecimal digest of the draft as the chair saw it. `folder` has the key of
     secret votes. If the meeting has none yet, one is made there. Without `codes`, new members
-    cannot be added to the meeting's electorate.
+    cannot be added to the meeting's electorate. `accepts` gets any `doubt_about_opening`.
     """
     current = client.get_meeting(meeting)
     require_papers_finished(current)
@@ -212,16 +227,11 @@ def open_vote(  # noqa: PLR0913 - a vote, what the chair saw, and the officer's 
     is_new = is_unopened(vote)
     if is_new:
         require_candidates(vote.draft.questions)
-        if check is not None:
-            check(current, vote)
         if vote.draft.secret:
             require_https(folder, current.terms.groups)
         follow_members(client, codes, current)
         follow_meeting(client, folder, meeting)
-        if review is not None:
-            lost_proxies = exclusions.warnings(client, codes, current, vote.draft.excluded)
-            if lost_proxies:
-                review(lost_proxies)
+        require_accepted(doubt_about_opening(client, folder, codes, current, vote), accepts)
         _open(client, folder, current, vote)
     elif vote.state == VoteState.OPENING:
         definition = client.get_sealed_election(vote.name, e=vote.sealed).definition
@@ -248,31 +258,24 @@ def _open(client: Client, folder: Path, meeting: Meeting, vote: MeetingVote) -> 
 
 
 def close_vote(
-    client: Client,
-    vote: MeetingVote,
-    accepts: Callable[[Doubt], bool] | None = None,
-    folder: Path | None = None,
-) -> Doubt | None:
-    """Close an `opened_vote`, unless it is over. Raises MeetingRefused.
+    client: Client, vote: MeetingVote, accepts: Accepts | None = None, folder: Path | None = None
+) -> None:
+    """Close an `opened_vote`, unless it is over. Raises MeetingRefused and DoubtError.
 
-    If there is a doubt that the officer does not accept, return that instead. Without `accepts`,
-    there is no check. If papers were handed out, the vote then `awaits_paper`. After that, a secret
-    one needs `secret.count_vote`. With a `folder`, its proxy instructions are deleted at once.
+    `accepts` gets any `doubt_about_closing`. If papers were handed out, the vote then
+    `awaits_paper`. After that, a secret one needs `secret.count_vote`. With a `folder`, its proxy
+    instructions are deleted at once.
     """
     if vote.state == VoteState.OPENING:
         raise _still_opening(vote)
     if vote.state != VoteState.OPEN:
-        return None
-    if accepts is not None:
-        doubt = doubt_about_closing(client, vote.name)
-        if doubt and not accepts(doubt):
-            return doubt
+        return
+    require_accepted(doubt_about_closing(client, vote.name), accepts)
     result = manage.close(client, vote.name, despite_objection=True)
     if result.outcome != ActionOutcome.ELECTION_CLOSED:
         require(result)
     if folder is not None:
         follow_meeting(client, folder)
-    return None
 
 
 def annul_vote(
@@ -304,7 +307,7 @@ def open_runoff(  # noqa: PLR0913 - as `open_vote`
     gettext: Translate = untranslated,
     *,
     codes: CodeList | None = None,
-    review: exclusions.Review | None = None,
+    accepts: Accepts | None = None,
 ) -> Opening:
     """Put a vote's run-off after it, and open that. Raises LocalError and MeetingRefused."""
     current = client.get_meeting(meeting)
@@ -323,7 +326,7 @@ def open_runoff(  # noqa: PLR0913 - as `open_vote`
     title = gettext("Run-off: %(title)s") % {"title": title_for(original.draft.title)}
     draft = replace(original.draft, title=title, questions=questions)
     name = add_after(client, current, original, runoff_name(original.name), draft)
-    return open_vote(client, folder, meeting, name, codes=codes, review=review)
+    return open_vote(client, folder, meeting, name, codes=codes, accepts=accepts)
 
 
 def open_repeat(  # noqa: PLR0913 - those of a run-off, and one choice
@@ -335,8 +338,7 @@ def open_repeat(  # noqa: PLR0913 - those of a run-off, and one choice
     *,
     count_every_ballot: bool = False,
     codes: CodeList | None = None,
-    review: exclusions.Review | None = None,
-    check: Check | None = None,
+    accepts: Accepts | None = None,
 ) -> Opening:
     """Put a copy of a vote after it, and open that. The first vote keeps its result.
 
@@ -349,7 +351,7 @@ def open_repeat(  # noqa: PLR0913 - those of a run-off, and one choice
     if count_every_ballot:
         draft = replace(draft, count_every_ballot=True)
     name = add_after(client, current, original, repeat_name(original.name), draft)
-    return open_vote(client, folder, meeting, name, codes=codes, review=review, check=check)
+    return open_vote(client, folder, meeting, name, codes=codes, accepts=accepts)
 
 
 def _closed_vote(meeting: Meeting, which: str) -> MeetingVote:

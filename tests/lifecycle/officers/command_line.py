@@ -452,7 +452,7 @@ class CommandLine:
         self._run("meeting", "reword", vote.meeting.name, vote.name, vote.id, answer)
 
     def open_vote(self, vote):
-        self._run("meeting", "open", vote.meeting.name, vote.name)
+        self._run("meeting", "open", vote.meeting.name, vote.name, "--yes")
 
     def enter_hands(self, vote, totals):
         options = []
@@ -462,7 +462,7 @@ class CommandLine:
         self._run("meeting", "hands", vote.meeting.name, vote.name, *options, "--yes")
 
     def repeat_vote(self, vote):
-        self._run("meeting", "repeat", vote.meeting.name, vote.name)
+        self._run("meeting", "repeat", vote.meeting.name, vote.name, "--yes")
 
     def close_vote(self, vote):
         self._run("meeting", "close", vote.meeting.name, vote.name, "--yes")

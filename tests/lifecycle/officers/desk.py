@@ -573,6 +573,12 @@ class Desk(CommandLine):
     def open_vote(self, vote):
         self._open("/meeting", name=vote.meeting.name)
         self._send("/meeting/open", vote=vote.name)
+        self._open_anyway()
+
+    def _open_anyway(self):
+        """Answer the question that the desk asks if a member's proxy would not count."""
+        if any("accepted" in form.fields for form in self._forms("/meeting/open")):
+            self._send("/meeting/open")
 
     def enter_hands(self, vote, totals):
         measure = "weights" if vote.weighted else "heads"
@@ -588,12 +594,13 @@ class Desk(CommandLine):
     def repeat_vote(self, vote):
         self._open("/meeting", name=vote.meeting.name)
         self._send("/meeting/repeat", vote=vote.name)
+        self._open_anyway()
 
     def close_vote(self, vote):
         self._open("/meeting", name=vote.meeting.name)
         if vote.stage == "open":
             self._send("/meeting/close")
-        if self._forms("/meeting/close"):  # a warning about withheld ballots
+        if self._forms("/meeting/close"):  # a warning about missing or withheld ballots
             self._send("/meeting/close")
 
     def end_meeting(self, meeting):

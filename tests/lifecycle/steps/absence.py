@@ -136,13 +136,13 @@ def follow_instructions(world, choose):
         request = Wording(member.language or "en").plain("lapsed.heading")
         assert (request in texts[member]) == (member in lapsing), f"{member} reads {texts[member]}"
     _instruct_again(world, choose, last)
-    installation.run("meeting", "begin", meeting.name)
+    installation.run("meeting", "begin", meeting.name, "--yes")
     _arrive(
         world, meeting, [member for member in world.club.members if member not in meeting.proxies]
     )
     counts.append(_hold(world, choose, first))
     amended.id += "b"
-    installation.run("meeting", "reword", meeting.name, amended.name, amended.id)
+    installation.run("meeting", "reword", meeting.name, amended.name, amended.id, "--new-meaning")
     counts.append(_hold(world, choose, amended, is_amended=True))
     _arrive(world, meeting, [choose.pick("comes", meeting.proxies)])
     excluded = choose.pick("excluded", meeting.proxies.values())

@@ -73,6 +73,11 @@ class Officer:
             self._show(self.browser.post(form.action, data=data))
         return self.text
 
+    def close_vote(self, *, times: int = 1) -> None:
+        """Close a meeting's open vote, even if ballots are still missing."""
+        if "still missing" in self.press("Close the vote", times=times):
+            self.press("Close the vote anyway", times=times)
+
     def _show(self, response: httpx2.Response) -> str:
         assert response.status_code < 500, response.text
         self.url = str(response.url)

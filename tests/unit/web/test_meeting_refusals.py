@@ -6,10 +6,9 @@ from unittest.mock import AsyncMock, MagicMock
 
 import pytest
 
-from quorate_client import LocalError
 from quorate_web.desk.fields import DeskForm, FormError
 from quorate_web.desk.meetings import chair_actions, meeting_key
-from quorate_web.desk.meetings.meeting_request import require_confirmed, review_of
+from quorate_web.desk.meetings.meeting_request import require_confirmed
 from quorate_web.desk.meetings.meetings import parse_terms
 from quorate_web.desk.portal import absent
 from quorate_web.desk.portal.sign_in_service import SignInService
@@ -20,13 +19,6 @@ from quorate_web.server.form import Form
 def run_view(endpoint, ctx):
     """Run a view without its wrappers, which would turn a refusal into a page."""
     return asyncio.run(inspect.unwrap(endpoint)(ctx))
-
-
-def test_vote_opens_only_if_the_page_has_named_everybody_who_loses_their_proxy():
-    review = review_of(MagicMock(form=Form({"lost": ["1 2"]})))
-    review({1: "Ada", 2: "Ben"})
-    with pytest.raises(LocalError, match="the vote is not open"):
-        review({1: "Ada", 3: "Cyn"})
 
 
 def test_action_that_cannot_be_undone_needs_its_box_ticked():

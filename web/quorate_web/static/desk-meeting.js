@@ -1,6 +1,7 @@
 // Keeps a meeting's pages up to date, and guards the chair's buttons against a double click.
 
 import { setUpDoor } from "./desk-door.js";
+import { setUpHands } from "./desk-hands.js";
 import { setUpProxies } from "./desk-proxies.js";
 import { pause } from "./desk-refresh.js";
 
@@ -19,4 +20,5 @@ document.getElementById("projector")?.addEventListener("click", (event) => {
 });
 
 setUpDoor();
+setUpHands();
 setUpProxies();

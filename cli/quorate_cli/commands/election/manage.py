@@ -145,7 +145,8 @@ def close(
             _note_paper_deadline(client, name)
     confirm(f"End {name} now? Nobody can vote afterwards.", yes=yes or repeated_id is not None)
     with settings.client() as client, interrupt_hint(settings.election_command("show", name)):
-        result = manage.close(client, name, despite_objection=True, action_id=repeated_id)
+        is_confirmed = yes or repeated_id is None  # a repeat was not asked
+        result = manage.close(client, name, despite_objection=is_confirmed, action_id=repeated_id)
         document: dict[str, object] = {"election": name, "outcome": require_done(result)}
         lines = [f"closed: {name}"]
         with suppress(QuorateError):  # it is closed all the same

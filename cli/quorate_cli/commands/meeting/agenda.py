@@ -47,9 +47,17 @@ from quorate_office.election_toml import (
     question_settings,
     with_listed_answers,
 )
+from quorate_office.elections.closing import Doubt
 from quorate_office.meetings import agenda, exclusions, roll_calls, weighting
 from quorate_office.meetings.rewording import plan_rewording
-from quorate_office.meetings.votes import draft_of, find_item, find_vote, is_unopened, retitled
+from quorate_office.meetings.votes import (
+    draft_of,
+    find_item,
+    find_vote,
+    is_unopened,
+    items_meant_by,
+    retitled,
+)
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_record.meetings import VoteDraft
 
@@ -184,7 +192,7 @@ def add(  # noqa: PLR0913 - a vote has that many properties
         bool | None,
         typer.Option(
             "--roll-call/--no-roll-call",
-            help=f"{_ROLL_CALL} Default: as the meeting.",
+            help=f"{_ROLL_CALL} Default: as the meeting, or as the motion that it amends.",
         ),
     ] = None,
     no_vote: Annotated[bool, typer.Option("--no-vote", help="An item without a vote.")] = False,
@@ -230,7 +238,7 @@ def add(  # noqa: PLR0913 - a vote has that many properties
         draft = draft_of(question, secret=secret, excluded=excluded)
         if roll_call is None:
             motion = find_item(meeting, amends) if amends else None
-            roll_call = _default_roll_call(meeting, motion, secret=secret)
+            roll_call = roll_calls.inherited(meeting, motion, secret=secret)
         draft = _with_roll_call(draft, roll_call=roll_call)
         draft = weighting.weigh(meeting, draft, weighted=weighted)
         if no_vote:
@@ -250,33 +258,17 @@ def add(  # noqa: PLR0913 - a vote has that many properties
         _advise_on_weights(settings, meeting, draft, result, is_default=count_every_ballot is None)
 
 
-def _default_roll_call(meeting: Meeting, motion: MeetingVote | None, *, secret: bool) -> bool:
-    """Return whether a new vote is a roll call, and warn if only its motion is one.
-
-    Scripts from before 0.7 enter such an amendment's papers without names, which a roll call needs.
-    """
-    is_inherited = roll_calls.inherited(meeting, motion, secret=secret)
-    if is_inherited and not meeting.terms.roll_call:
-        console.warn(
-            "the motion is a roll call, but this amendment is not; choose with --roll-call or "
-            "--no-roll-call, which `quorate meeting reword` takes too"
-        )
-        return False
-    return is_inherited
-
-
 def _motion_before_place(meeting: Meeting, typed: str) -> str:
-    """Read a typed digit as a motion's number, if its place holds no motion that can be amended.
+    """Return the name of the motion that a digit means, if only one of its two can be amended.
 
     Each amendment moves its motion down the list, so `--amends 1` would next mean the amendment.
     """
-    in_place = find_item(meeting, typed)
-    can_be_meant = is_unopened(in_place) and not amended_number(meeting, in_place.name)
-    if not can_be_meant:
-        for name, number in vote_numbers(meeting).items():
-            if number == typed:
-                return name
-    return typed
+    motions = [
+        item
+        for item in items_meant_by(meeting, typed)
+        if is_unopened(item) and not amended_number(meeting, item.name)
+    ]
+    return motions[0].name if len(motions) == 1 else typed
 
 
 def _store(  # noqa: PLR0913, PLR0917 - a vote and its place
@@ -410,20 +402,34 @@ def _warn_of_fixed_limit(question: Question, changes: dict[str, object]) -> None
 
 
 @with_settings
-def remove(settings: Settings, name: MeetingArgument, which: VoteArgument) -> None:
+def remove(
+    settings: Settings,
+    name: MeetingArgument,
+    which: VoteArgument,
+    *,
+    yes: prompts.YesOption = False,
+    codes: CodesOption = None,
+) -> None:
     """Remove a vote that has not opened.
 
     For the registrar. The numbers of the later votes move up, and their names stay. To keep the
-    numbers, reword the vote or leave it unopened.
+    numbers, reword the vote or leave it unopened. If absent members have given instructions for it,
+    it asks, or needs --yes.
 
     Example: quorate meeting remove agm 4
     """
+
+    def accepts(doubt: Doubt) -> bool:
+        console.warn(*doubt.messages)
+        prompts.confirm("Remove the vote anyway?", yes=yes)
+        return True
+
     with settings.client() as client:
         meeting = client.get_meeting(name)
         vote = find_item(meeting, vote_name(client, name, which))
-        agenda.remove_vote(client, meeting, vote.name, Path())
+        agenda.remove_vote(client, meeting, vote.name, officer_folder(codes), accepts=accepts)
         _warn_of_new_numbers(client, meeting)
-        warn_of_untold_changes(client, None, name)
+        warn_of_untold_changes(client, codes, name)
     document = {"meeting": name, "vote": vote.name, "outcome": "DONE"}
     line = f"removed: {vote.name}, {vote.draft.title}"
     console.print_result(document, line, as_json=settings.json)

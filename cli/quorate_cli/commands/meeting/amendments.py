@@ -1,4 +1,4 @@
-"""Warns of a motion whose wording has not followed its amendments, and names the cure."""
+"""Names the commands with which a motion's wording follows its amendments."""
 
 from pathlib import Path
 
@@ -6,25 +6,23 @@ from quorate_cli.options.common import Settings
 from quorate_cli.options.meeting import flags_with_codes, officer_folder
 from quorate_cli.output import console
 from quorate_client import Client, Meeting, MeetingState, MeetingVote, VoteState
-from quorate_counting.display import quoted
 from quorate_office.agenda_numbers import amended_motion, vote_numbers
-from quorate_office.meetings.amendments import Amendment, Outcome, read_amendments
-from quorate_office.meetings.votes import is_unopened
+from quorate_office.meetings.amendments import read_amendments
+from quorate_office.meetings.votes import find_vote, is_unopened
 
 _NEW_WORDING = "NEW WORDING"
 
 
-def amendment_warnings(
-    settings: Settings, client: Client, codes: Path | None, meeting: Meeting, motion: MeetingVote
+def rewording_advice(
+    settings: Settings, client: Client, codes: Path | None, name: str, motion_name: str
 ) -> list[str]:
-    """Return the warnings for putting a motion to the vote in its present wording."""
+    """Return how to reword a motion, if its wording has not followed its amendments."""
+    meeting = client.get_meeting(name)
+    motion = find_vote(meeting, motion_name)
     amendments = read_amendments(client, officer_folder(codes), meeting, motion)
-    awaiting = [amendment for amendment in amendments if amendment.awaits_answer]
-    number = vote_numbers(meeting)[motion.name]
-    warnings = [_describe(amendment, number) for amendment in awaiting]
-    if any(amendment.needs_rewording for amendment in awaiting):
-        warnings.append(_advice(settings, codes, meeting, motion))
-    return warnings
+    if not any(amendment.needs_rewording for amendment in amendments):
+        return []
+    return [_advice(settings, codes, meeting, motion)]
 
 
 def next_step(
@@ -40,15 +38,6 @@ def next_step(
         return []
     reword = _command(settings, codes, "reword", name, motion.name, _NEW_WORDING)
     return [f"Now give vote {vote_numbers(meeting)[motion.name]} its amended wording: {reword}"]
-
-
-def _describe(amendment: Amendment, motion_number: str) -> str:
-    subject = f"amendment {amendment.number}, {quoted(amendment.wording)},"
-    if amendment.outcome == Outcome.ADOPTED:
-        return f"{subject} was adopted, and vote {motion_number} has not been reworded for it"
-    if amendment.is_in_wording:
-        return f"{subject} is no longer adopted, but vote {motion_number} was reworded for it"
-    return f"{subject} is undecided, and comes before vote {motion_number}"
 
 
 def _advice(settings: Settings, codes: Path | None, meeting: Meeting, motion: MeetingVote) -> str:

@@ -10,7 +10,7 @@ from typing import Annotated
 
 import typer
 
-from quorate_cli.commands.meeting.amendments import amendment_warnings, next_step
+from quorate_cli.commands.meeting.amendments import next_step, rewording_advice
 from quorate_cli.options.actions import interrupt_hint
 from quorate_cli.options.common import Settings, name_argument, with_settings
 from quorate_cli.options.locale import document_language
@@ -36,14 +36,13 @@ from quorate_cli.output.meetings import (
 from quorate_cli.output.outcomes import Rejected, require_available
 from quorate_cli.output.results import result_lines
 from quorate_cli.output.times import format_time
-from quorate_client import Client, Meeting, MeetingState, MeetingVote, VoteState
+from quorate_client import Client, MeetingState, MeetingVote, VoteState
 from quorate_client.validation import from_microseconds
 from quorate_counting.publishing.export import write_json
 from quorate_counting.publishing.sentences import Translate
 from quorate_office.elections.closing import Doubt
 from quorate_office.i18n import translations
-from quorate_office.meetings import chairing, guards, proxy_requests, secret, votes, write_ins
-from quorate_office.nomination_checks import vote_warnings
+from quorate_office.meetings import chairing, doubts, guards, secret, votes, write_ins
 from quorate_office.publishing import fetch_publication
 from quorate_office.roll.credentials import open_codes
 
@@ -66,31 +65,25 @@ def begin(
     """Begin a meeting, so that members can check in.
 
     For the registrar. It closes the members' proxy form for good. More than three hours before the
-    planned start it warns, and in a terminal it then asks.
+    planned start it asks, or needs --yes.
 
     Example: quorate meeting begin agm
     """
     with settings.client() as client:
+        accepts = partial(_confirm_early_beginning, client, name, yes=yes)
+        is_new = chairing.begin_meeting(client, name, readable_codes(codes), accepts=accepts)
         meeting = client.get_meeting(name)
-        if guards.is_early(client, meeting):
-            _warn_of_early_beginning(meeting)
-            confirm("Begin it now?", yes=yes or settings.json or not in_terminal())
-        is_new = chairing.begin_meeting(client, name, readable_codes(codes))
-        meeting = client.get_meeting(name, numbers=True)
-        standing = proxy_requests.standing_requests(officer_folder(codes), meeting)
-        if waiting := proxy_requests.count_waiting(meeting, standing):
-            console.warn(f"requests for a proxy that wait: {waiting}; decide on them at the desk")
+        console.warn(*doubts.waiting_requests(client, officer_folder(codes), meeting))
     document = {"meeting": name, "outcome": "DONE" if is_new else "UNCHANGED"}
     console.print_result(document, f"begun: {name}; members can check in", as_json=settings.json)
 
 
-def _warn_of_early_beginning(meeting: Meeting) -> None:
-    starts = format_time(from_microseconds(meeting.terms.starts_us))
-    effect = "dates the minutes today"
-    if meeting.terms.max_proxies:
-        effect += ", and closes the members' proxy form"
-    console.warn(f"it is planned for {starts}; beginning now {effect}, which cannot be undone")
+def _confirm_early_beginning(client: Client, name: str, doubt: Doubt, *, yes: bool) -> bool:
+    starts = format_time(from_microseconds(client.get_meeting(name).terms.starts_us))
+    console.warn(f"it is planned for {starts}", *doubt.messages)
     console.print_note('To try things out, choose "Rehearse with a copy" at the desk.')
+    confirm("Begin it now?", yes=yes)
+    return True
 
 
 @with_settings
@@ -101,56 +94,48 @@ def open_(
         str | None, name_argument("[VOTE]", "The vote's number or name. Default: the next.")
     ] = None,
     *,
+    yes: YesOption = False,
     codes: CodesOption = None,
 ) -> None:
     """Open a vote, for those who are present or represented now.
 
     For the registrar. The question appears on their phones. Safe to repeat while the vote is open.
-    It first names any member whose proxy is excluded, and any amendment that is not in the wording.
-    In a terminal it then asks.
+    It asks, or needs --yes, if the wording has not followed an amendment, if an absent member would
+    not be represented, or if nominations are unfinished.
 
     Example: quorate meeting open agm
     """
     with settings.client() as client, repeat_hint(settings, name):
-        check = _OpeningCheck(settings, client, codes)
+        question = _OpeningQuestion(settings, client, codes, name, yes=yes)
         opening = votes.open_vote(
             client,
             officer_folder(codes),
             name,
             vote_name(client, name, which),
             codes=readable_codes(codes),
-            review=_confirm_lost_proxies,
-            check=check.ask,
+            accepts=question.ask,
         )
-        _report_opening(settings, opening, check.warn(opening))
+        _report_opening(settings, opening, question.warnings)
 
 
-class _OpeningCheck:
-    """Warns once of amendments and nominations: a terminal before opening, a script afterwards."""
+class _OpeningQuestion:
+    """Asks whether to open a vote despite a doubt, and keeps the warnings for the report."""
 
-    def __init__(self, settings: Settings, client: Client, codes: Path | None) -> None:
-        self._about_amendments = partial(amendment_warnings, settings, client, codes)
-        self._about_nominations = partial(vote_warnings, client, officer_folder(codes))
-        self._asks = in_terminal() and not settings.json
+    def __init__(
+        self, settings: Settings, client: Client, codes: Path | None, meeting: str, *, yes: bool
+    ) -> None:
+        self._advice_for = partial(rewording_advice, settings, client, codes, meeting)
+        self._yes = yes
+        self.warnings = list[str]()
 
-    def _warnings_for(self, meeting: Meeting, vote: MeetingVote) -> list[str]:
-        return [*self._about_amendments(meeting, vote), *self._about_nominations(meeting, vote)]
-
-    def ask(self, meeting: Meeting, vote: MeetingVote) -> None:
-        """In a terminal, ask whether the wording stays."""
-        if not self._asks:
-            return
-        if warnings := self._warnings_for(meeting, vote):
-            console.warn(*warnings)
-            confirm("Open the vote in this wording?", yes=False)
-
-    def warn(self, opening: votes.Opening) -> list[str]:
-        """Print and return the warnings about the open vote, unless `ask` has shown them."""
-        if self._asks and opening.is_new:
-            return []
-        warnings = self._warnings_for(opening.meeting, opening.vote)
-        console.warn(*warnings)
-        return warnings
+    def ask(self, doubt: Doubt) -> bool:
+        """Print the doubt, and return True if the chair accepts it. Otherwise raise."""
+        self.warnings = [*doubt.messages]
+        console.warn(*self.warnings)
+        if not self._yes:
+            console.print_note(*self._advice_for(doubt.vote))
+        confirm("Open the vote anyway?", yes=self._yes)
+        return True
 
 
 def for_members(codes: Path | None) -> Translate:
@@ -158,15 +143,10 @@ def for_members(codes: Path | None) -> Translate:
     return translations(document_language(officer_folder(codes))).gettext
 
 
-def _confirm_lost_proxies(lost: Mapping[int, str]) -> None:
-    console.warn(*lost.values())
-    confirm("Open the vote without them?", yes=not in_terminal())
-
-
 def _opened_vote(client: Client, name: str, which: str | None) -> MeetingVote:
     """Return the opened vote that was typed, by default the latest."""
     meeting = client.get_meeting(name)
-    return votes.opened_vote(meeting, vote_name(client, name, which, asks=False))
+    return votes.opened_vote(meeting, vote_name(client, name, which))
 
 
 def repeat_hint(settings: Settings, name: str) -> AbstractContextManager[object]:
@@ -174,9 +154,7 @@ def repeat_hint(settings: Settings, name: str) -> AbstractContextManager[object]
     return interrupt_hint(["meeting", "show", name, *settings.flags()])
 
 
-def _report_opening(
-    settings: Settings, opening: votes.Opening, warnings: Sequence[str] = ()
-) -> None:
+def _report_opening(settings: Settings, opening: votes.Opening, warnings: Sequence[str]) -> None:
     meeting, vote, is_new, lacks_quorum = opening
     if lacks_quorum:
         console.warn("this vote opened without a quorum, so it decides nothing")
@@ -207,9 +185,9 @@ def close(
     """Close the vote, and show its result.
 
     For the registrar. The ballots of a secret vote are opened first, with your key or by the
-    tellers. It warns of a vote without ballots, and of ballots that would not be counted, and in a
-    terminal it then asks. A vote with paper ballots has its result once they are entered. Safe to
-    interrupt and repeat.
+    tellers. It asks, or needs --yes, if the vote has no ballots, or if ballots would be withheld or
+    revealed to the tellers. A terminal also asks while ballots are missing. A vote with paper
+    ballots has its result once they are entered. Safe to interrupt and repeat.
 
     Example: quorate meeting close agm
     """
@@ -243,7 +221,8 @@ def _paper_steps(settings: Settings, name: str, vote: MeetingVote) -> list[str]:
 
 def _confirm_closing(vote: str, doubt: Doubt, *, yes: bool) -> bool:
     console.warn(*doubt.messages)
-    confirm(f"Close {vote} anyway?", yes=yes or not in_terminal())
+    if doubt.stops_scripts or in_terminal():
+        confirm(f"Close {vote} anyway?", yes=yes)
     return True
 
 
@@ -306,7 +285,12 @@ def _review_command(settings: Settings, vote: str) -> str:
 
 @with_settings
 def runoff(
-    settings: Settings, name: MeetingArgument, which: VoteArgument, *, codes: CodesOption = None
+    settings: Settings,
+    name: MeetingArgument,
+    which: VoteArgument,
+    *,
+    yes: YesOption = False,
+    codes: CodesOption = None,
 ) -> None:
     """Open the run-off of a vote in which candidates missed the majority, or are tied.
 
@@ -315,6 +299,7 @@ def runoff(
     Example: quorate meeting runoff agm 3
     """
     with settings.client() as client, repeat_hint(settings, name):
+        question = _OpeningQuestion(settings, client, codes, name, yes=yes)
         opening = votes.open_runoff(
             client,
             officer_folder(codes),
@@ -322,17 +307,18 @@ def runoff(
             vote_name(client, name, which),
             gettext=for_members(codes),
             codes=readable_codes(codes),
-            review=_confirm_lost_proxies,
+            accepts=question.ask,
         )
-        _report_opening(settings, opening)
+        _report_opening(settings, opening, question.warnings)
 
 
 @with_settings
-def repeat(
+def repeat(  # noqa: PLR0913 - one argument per option
     settings: Settings,
     name: MeetingArgument,
     which: VoteArgument,
     *,
+    yes: YesOption = False,
     codes: CodesOption = None,
     count_every_ballot: Annotated[
         bool,
@@ -350,7 +336,7 @@ def repeat(
     """
     gettext = for_members(codes)
     with settings.client() as client, repeat_hint(settings, name):
-        check = _OpeningCheck(settings, client, codes)
+        question = _OpeningQuestion(settings, client, codes, name, yes=yes)
         opening = votes.open_repeat(
             client,
             officer_folder(codes),
@@ -359,10 +345,9 @@ def repeat(
             gettext=gettext,
             count_every_ballot=count_every_ballot,
             codes=readable_codes(codes),
-            review=_confirm_lost_proxies,
-            check=check.ask,
+            accepts=question.ask,
         )
-        _report_opening(settings, opening, check.warn(opening))
+        _report_opening(settings, opening, question.warnings)
 
 
 @with_settings

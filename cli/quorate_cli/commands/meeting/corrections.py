@@ -86,7 +86,7 @@ def dispute(  # noqa: PLR0913 - one argument per option
     with settings.client() as client:
         _, [member] = find_members(client, codes, name, [typed], guests=True)
         meeting = client.get_meeting(name)
-        vote = opened_vote(meeting, vote_name(client, name, which, asks=False))
+        vote = opened_vote(meeting, vote_name(client, name, which))
         confirm(f"Record the dispute of {member.display_name}? This cannot be undone.", yes=yes)
         ballots = meeting_codes.dispute(client, meeting, vote, member)
     document = {"meeting": name, "vote": vote.name, "outcome": "DONE", "disputed": ballots}

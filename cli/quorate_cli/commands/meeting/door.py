@@ -30,7 +30,6 @@ from quorate_office.letters.mailing import LetterElection
 from quorate_office.meetings import door
 from quorate_office.meetings.members import is_guest
 from quorate_office.meetings.minutes import read_attendance
-from quorate_office.meetings.walk_ins import look_alikes
 
 MembersArgument = Annotated[list[str], typer.Argument(metavar="MEMBER...", help=MEMBER_HELP)]
 
@@ -88,6 +87,9 @@ def proxy(  # noqa: PLR0913 - one argument per option
     guest: Annotated[
         bool, typer.Option("--guest", help="The holder is no member. --to is their full name.")
     ] = False,
+    yes: Annotated[
+        bool, typer.Option("--yes", help="With --guest: they are no member of a similar name.")
+    ] = False,
     codes: CodesOption = None,
 ) -> None:
     """Record a member's proxy.
@@ -100,12 +102,9 @@ def proxy(  # noqa: PLR0913 - one argument per option
     with settings.client() as client:
         if guest:
             directory, [member] = find_members(client, codes, name, [typed], guests=True)
-            holder, given = door.give_proxy_to_guest(directory, name, member, to)
-            for similar in look_alikes(directory, holder.display_name):
-                console.warn(
-                    f"{similar.display_name} is on the member list; if you meant them, revoke this "
-                    "proxy and record it without --guest"
-                )
+            holder, given = door.give_proxy_to_guest(
+                directory, name, member, to, despite_look_alikes=yes
+            )
         else:
             directory, [member, holder] = find_members(
                 client, codes, name, [typed, to], guests=True

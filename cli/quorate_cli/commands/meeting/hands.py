@@ -4,13 +4,13 @@ The totals are a tuple with one entry for each choice, and a last one for blank 
 need them in two *measures*: by heads, and by weights.
 """
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Annotated
 
 import typer
 
-from quorate_cli.commands.meeting.amendments import amendment_warnings, next_step
+from quorate_cli.commands.meeting.amendments import next_step, rewording_advice
 from quorate_cli.commands.meeting.chair import for_members, repeat_hint, show_result
 from quorate_cli.options.common import Settings, with_settings
 from quorate_cli.options.meeting import (
@@ -37,12 +37,13 @@ from quorate_office.meetings.hands import (
     Entered,
     HandsPlan,
     add_up,
-    cautions,
+    doubt_about_hands,
     enter_hands,
     plan_hands,
     preview_hands,
     read_total,
     scale_of,
+    warn_of_left_out,
 )
 from quorate_office.roll.shares.reading import Scale
 from quorate_proto.signing.confusables import name_key
@@ -82,7 +83,8 @@ def hands(  # noqa: PLR0913 - one option for each kind of total
         typer.Option(
             "--member",
             metavar="CHOICE=NAME",
-            help="One member's hand, in place of totals, such as against=Ann. Repeatable.",
+            help="One person's hand, in place of totals, such as against=Ann. It also counts for "
+            "their proxies, unless you name those. Repeatable.",
         ),
     ] = None,
     others: Annotated[
@@ -90,8 +92,8 @@ def hands(  # noqa: PLR0913 - one option for each kind of total
         typer.Option(
             "--others",
             metavar="CHOICE",
-            help="The choice of all who are entitled and not named. Default: `for` on a motion, "
-            "and else `none`, which is not voting.",
+            help="The choice of all who are entitled and not named, or `none` if they did not "
+            "vote. It is needed unless you name everybody.",
         ),
     ] = None,
     held: Annotated[
@@ -113,7 +115,7 @@ def hands(  # noqa: PLR0913 - one option for each kind of total
 
     Example: quorate meeting hands agm 2 --for 12 --against 3 --abstain 1
 
-    Example: quorate meeting hands agm 2 --member against=Ann --member abstain=Ben
+    Example: quorate meeting hands agm 2 --member against=Ann --others for
 
     Example: quorate meeting hands agm 3 --total Ann=9 --total Ben=7 --held 2030-03-14T19:40+01:00
     """
@@ -122,27 +124,31 @@ def hands(  # noqa: PLR0913 - one option for each kind of total
     main_totals = [f"{word}={text}" for word, text in motion_totals.items() if text is not None]
     main_totals += total or ()
     with settings.client() as client, repeat_hint(settings, name):
-        which = vote_name(client, name, which, asks=False)
+        which = vote_name(client, name, which)
         plan = plan_hands(client, name, which, held_us=held_us)
+        warnings = list[str]()
         if not member and others is None:
             scale = scale_of(plan, readable_codes(codes))
             second_totals = {"heads": heads or [], "weights": weight or []}
             totals = _read_hands(plan, scale, main_totals, second_totals)
+            warnings += warn_of_left_out(plan, totals)
         elif main_totals or heads or weight:
             raise typer.BadParameter("give totals, or --member and --others, and not both")
         else:
             totals = _add_up(client, codes, plan, member or (), others)
 
         preview = preview_hands(plan, totals)
-        warnings = list[str]()
+        doubt = doubt_about_hands(client, officer_folder(codes), readable_codes(codes), plan)
+        if doubt:
+            warnings += doubt.messages
+            warnings += rewording_advice(settings, client, codes, name, plan.vote.name)
         if not plan.is_entered:
-            warnings = amendment_warnings(settings, client, codes, plan.meeting, plan.vote)
             if totals.weights:
                 console.print_note(_describe_weights(plan, totals))
             if not yes:
                 console.print_preview(*result_lines(preview), "", as_json=settings.json)
-            console.warn(*cautions(client, readable_codes(codes), plan))
-            console.warn(*_warnings(plan, is_tied=bool(preview.results[0].ties) and not yes))
+                if preview.results[0].ties and plan.question.ties == "lot":
+                    console.warn("the computer will draw lots to break the tie")
             console.warn(*warnings)
             confirm("Enter this result?", yes=yes)
 
@@ -157,6 +163,7 @@ def hands(  # noqa: PLR0913 - one option for each kind of total
             shown=preview,
             gettext=for_members(codes),
             codes=readable_codes(codes),
+            accepts=lambda latest: yes or latest == doubt,
         )
         _report(settings, client, name, entered, warnings)
         console.print_note(*next_step(settings, client, codes, name, entered.vote.name))
@@ -192,14 +199,6 @@ def _describe_weights(plan: HandsPlan, totals: Hands) -> str:
         if total
     )
     return f"note: of the {unit.format(entitled)} that those entitled hold: {', '.join(parts)}"
-
-
-def _warnings(plan: HandsPlan, *, is_tied: bool) -> Iterator[str]:
-    ballots = plan.vote.ballots + plan.vote.paper_marks
-    if plan.annuls and ballots:
-        yield f"this annuls the open vote and its ballots ({ballots}); the minutes show both votes"
-    if is_tied and plan.question.ties == "lot":
-        yield "the computer will draw lots to break the tie"
 
 
 def _read_time(text: str | None) -> int:
@@ -244,7 +243,7 @@ def _add_up(
     client: Client, codes: Path | None, plan: HandsPlan, pairs: Sequence[str], others: str | None
 ) -> Hands:
     """Return the totals from texts of the form CHOICE=NAME, and the choice of everybody else."""
-    not_voting = {_NO_VOTE: len(plan.question.choices) + 1}
+    not_voting = {_NO_VOTE: plan.not_voting}
     indexes = list[int]()
     names = list[str]()
     for pair in pairs:
@@ -253,15 +252,18 @@ def _add_up(
             _choice_index(plan, choice, f"{quoted(pair)} is not CHOICE=NAME", not_voting)
         )
         names.append(name)
-    _, members = find_members(client, codes, plan.meeting.name, names)
+    _, members = find_members(client, codes, plan.meeting.name, names, guests=True)
     named = [
         (index, member.number, member.display_name)
         for index, member in zip(indexes, members, strict=True)
     ]
-    if others is None:
-        return add_up(plan, named, plan.choice_of_others)
-    others_index = _choice_index(plan, others, f"{quoted(others)} is no choice", not_voting)
-    return add_up(plan, named, others_index)
+    others_index = None
+    if others is not None:
+        others_index = _choice_index(plan, others, f"{quoted(others)} is no choice", not_voting)
+    totals, unnamed = add_up(plan, named, others_index)
+    if others is not None:
+        console.print_note(f"note: members who are not named, and count as {others}: {unnamed}")
+    return totals
 
 
 def _choice_index(plan: HandsPlan, choice: str, problem: str, further: dict[str, int]) -> int:

@@ -6,10 +6,12 @@ from types import SimpleNamespace
 
 import pytest
 
-from quorate_client import ActionOutcome, LocalError, MeetingResult, VoteState
+from quorate_client import ActionOutcome, Hands, LocalError, MeetingResult, VoteState
 from quorate_office.meetings import agenda, amendments, minutes_notes, rewording
+from quorate_office.meetings.doubts import DoubtError
+from quorate_office.meetings.hands import enter_hands
 from quorate_office.meetings.minutes_amendments import describe_history, read_history
-from quorate_office.meetings.votes import draft_of, motion, retitled
+from quorate_office.meetings.votes import draft_of, motion, open_vote, retitled
 from quorate_office.store.database import Store
 from support.fakes.fake_meeting import BEGAN_US, client_for, meeting, vote
 
@@ -202,3 +204,13 @@ def test_repeat_of_a_motion_keeps_the_answers(hall):
 )
 def test_title_follows_the_wording_that_it_repeats(title, expected):
     assert retitled(draft_of(motion("Old?"), title=title), "New?") == expected
+
+
+def test_motion_is_not_put_by_default_until_it_has_followed_its_amendment(hall):
+    hall.hold(CUT, "adopted")
+    with pytest.raises(DoubtError, match="was adopted, and vote 1 has not been reworded"):
+        open_vote(hall.client, hall.folder, "agm", BUDGET)
+    with pytest.raises(DoubtError, match="was adopted, and vote 1 has not been reworded"):
+        enter_hands(hall.client, hall.folder, "agm", BUDGET, Hands(heads=(2, 1, 0, 0)))
+    hall.client.open_vote.assert_not_called()
+    hall.client.enter_hands.assert_not_called()

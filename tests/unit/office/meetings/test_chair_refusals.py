@@ -11,11 +11,13 @@ from quorate_client import (
     MeetingResult,
     MeetingState,
     NotDone,
+    NotFound,
     VoteState,
 )
 from quorate_common.data_format import DataFormat
 from quorate_office.meetings import agenda, chairing, changes, file_import, minutes_notes, votes
 from quorate_office.meetings.codes import creating, dispute
+from quorate_office.meetings.doubts import DoubtError
 from quorate_office.meetings.guards import is_early
 from quorate_office.meetings.meeting_toml import WrittenMeeting, WrittenVote
 from quorate_office.meetings.proxy_requests import Instruction, Request
@@ -83,11 +85,11 @@ def test_rewording_does_not_overwrite_another_officers_change(tmp_path):
         agenda.reword_vote(MagicMock(), tmp_path, meeting(vote()), vote(), OTHER_MOTION, seen="00")
 
 
-def test_refusal_of_the_cluster_is_raised():
+def test_refusal_of_the_cluster_is_raised(tmp_path):
     client = MagicMock()
     client.delete_vote.return_value = MeetingResult(ActionOutcome.VOTE_OPENED)
     with refused("VOTE_OPENED"):
-        agenda.remove_vote(client, meeting(vote()), "agm-1")
+        agenda.remove_vote(client, meeting(vote()), "agm-1", tmp_path)
 
 
 @pytest.mark.parametrize(
@@ -195,3 +197,28 @@ def test_motion_that_was_put_to_the_vote_cannot_be_amended(name):
     voting = meeting(vote(VoteState.OPEN))
     with refused("not-amendable"):
         agenda.add_amendment(client_for(voting), voting, OTHER_MOTION, name, bytes(16))
+
+
+def test_meeting_does_not_begin_unasked_long_before_its_time():
+    terms = replace(TERMS, starts_us=BEGAN_US + 24 * HOUR_US)
+    client = client_for(meeting(state=MeetingState.PLANNED, terms=terms))
+    with pytest.raises(DoubtError, match="closes the members' proxy form"):
+        chairing.begin_meeting(client, "agm")
+    client.begin_meeting.assert_not_called()
+
+
+def test_vote_without_ballots_is_not_closed_by_default():
+    open_vote = vote(VoteState.OPEN, presence=PRESENCE)
+    client = client_for(meeting(open_vote))
+    client.get_election_set.side_effect = NotFound("no such set")
+    with pytest.raises(DoubtError, match="nobody has voted"):
+        votes.close_vote(client, open_vote)
+    client.close_election.assert_not_called()
+
+
+def test_digit_that_could_mean_two_votes_is_refused_with_both_names():
+    agm = meeting(vote(), vote(name="agm-1-repeat"), vote(name="agm-2"))
+    with pytest.raises(LocalError, match=r"agm-1-repeat \(vote 1a.* or agm-2 \(vote 2"):
+        votes.find_vote(agm, "2")
+    names = [votes.find_vote(agm, which).name for which in ("1", "1a", "3", "agm-2")]
+    assert names == ["agm-1", "agm-1-repeat", "agm-2", "agm-2"]

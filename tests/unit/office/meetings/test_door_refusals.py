@@ -95,6 +95,7 @@ def test_guest_who_must_not_be_added_is_refused(monkeypatch, terms, name, reason
     monkeypatch.setattr(guests, "MAX_GUESTS", 0)
     monkeypatch.setattr(guests, "guests_of", lambda *_: [])
     monkeypatch.setattr(guests, "find_guest", lambda *_: None)
+    monkeypatch.setattr(guests, "look_alikes", lambda *_: [])
     directory = MagicMock()
     directory.similar.return_value = [MagicMock(display_name="Ada", voter=ADA)]
     with refused(reason):

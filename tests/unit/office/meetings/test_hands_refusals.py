@@ -100,6 +100,27 @@ def test_named_hand_must_be_entitled_and_count_once(named, reason):
         add_up(PLAN, named, others=0)
 
 
+def test_chair_must_say_how_the_unnamed_voted_unless_nobody_is_left():
+    named = [(0, 1, "Ada"), (1, 2, "Ben")]
+    with refused("hands-others-missing"):
+        add_up(PLAN, named, others=None)
+    assert add_up(PLAN, named, PLAN.not_voting) == (Hands(heads=(1, 1, 0, 0)), 1)
+    assert add_up(PLAN, [*named, (0, 3, "Cyn")], others=None) == (ADOPTED, 0)
+
+
+@pytest.mark.parametrize(
+    ("holder", "named", "heads"),
+    [
+        (1, [(1, 1, "Ada")], (0, 3, 0, 0)),
+        (1, [(2, 3, "Cyn"), (1, 1, "Ada")], (0, 2, 1, 0)),
+        (9, [(1, 9, "A guest")], (1, 2, 0, 0)),
+    ],
+)
+def test_hand_counts_for_the_holders_proxies_unless_they_are_named(holder, named, heads):
+    plan = replace(PLAN, holders={2: holder, 3: holder})
+    assert add_up(plan, named, others=0).hands.heads == heads
+
+
 def test_entry_is_refused_if_the_wording_or_the_outcome_is_not_what_the_chair_saw(tmp_path):
     client = client_for(meeting(vote()))
     rejected = preview_hands(PLAN, Hands(heads=(1, 2, 0, 0)))

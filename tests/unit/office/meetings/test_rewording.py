@@ -8,9 +8,10 @@ from quorate_client import ActionOutcome, MeetingResult, MeetingState
 from quorate_counting import Question
 from quorate_office.instructions.former_wordings import read_former_wordings
 from quorate_office.meetings import absence, agenda, minutes_notes
+from quorate_office.meetings.doubts import DoubtError
 from quorate_office.meetings.proxy_requests import Request, change_requests, read_requests, settle
 from quorate_office.meetings.rewording import Rewording
-from quorate_office.meetings.votes import draft_of, motion
+from quorate_office.meetings.votes import draft_of, motion, open_vote
 from quorate_proto.v1.roll_pb2 import Voter
 from support.fakes.fake_meeting import client_for, meeting, refused, vote
 
@@ -77,7 +78,7 @@ def test_instruction_survives_corrections_and_the_minutes_note_them(tmp_path):
 
 def test_new_meaning_ends_an_instruction_and_no_later_correction_revives_it(tmp_path):
     office = Office(tmp_path, LEVY, NO)
-    office.reword(DOUBLED)
+    office.reword(DOUBLED, is_correction=False)
     office.reword(WITH_FULL_STOP, is_correction=True)
     assert office.instructed() is None
     wordings = read_former_wordings(tmp_path, office.meeting)
@@ -92,7 +93,7 @@ def test_correction_that_the_cluster_refused_does_not_cover_a_later_amendment(tm
         office.reword(DOUBLED, is_correction=True)
     assert office.instructed() == "No"
     office.client.put_vote.side_effect = accept
-    office.reword(DOUBLED)
+    office.reword(DOUBLED, is_correction=False)
     assert office.instructed() is None
 
 
@@ -140,7 +141,7 @@ def test_swapped_questions_are_no_correction():
 
 def test_former_wordings_are_deleted_when_the_meeting_ends(tmp_path):
     office = Office(tmp_path, LEVY, NO)
-    office.reword(DOUBLED)
+    office.reword(DOUBLED, is_correction=False)
     office.client.get_meeting.return_value = replace(office.meeting, state=MeetingState.ENDED)
     settle(office.client, tmp_path, "agm")
     assert not read_former_wordings(tmp_path, office.meeting)
@@ -156,3 +157,37 @@ def test_member_reads_accepted_only_if_the_holder_is_whom_they_named(named, is_a
     assert "Bob Birch holds your proxy" in text
     assert ("is accepted" in text) == is_accepted
     assert ("You named" in text) != is_accepted
+
+
+@pytest.mark.parametrize(
+    ("new", "answer", "reason"),
+    [
+        (DOUBLED, None, "rewording-meaning-missing"),
+        (replace(LEVY, secret=True), None, "rewording-deletes"),
+        (replace(LEVY, secret=True), True, "rewording-deletes"),
+    ],
+)
+def test_instructions_end_only_if_the_officer_says_so(tmp_path, new, answer, reason):
+    office = Office(tmp_path, LEVY, NO)
+    with refused(reason):
+        office.reword(new, is_correction=answer)
+    assert office.instructed() == "No"
+    office.reword(new, is_correction=False)
+    assert office.vote.draft == new
+
+
+def test_vote_with_instructions_is_removed_only_with_consent(tmp_path):
+    office = Office(tmp_path, LEVY, NO)
+    office.client.delete_vote.return_value = MeetingResult(ActionOutcome.DONE)
+    with pytest.raises(DoubtError, match="deletes the instructions"):
+        agenda.remove_vote(office.client, office.meeting, "agm-1", tmp_path)
+    office.client.delete_vote.assert_not_called()
+    agenda.remove_vote(office.client, office.meeting, "agm-1", tmp_path, accepts=lambda _: True)
+    office.client.delete_vote.assert_called_once()
+
+
+def test_vote_does_not_open_unasked_while_an_absent_members_request_waits(tmp_path):
+    office = Office(tmp_path, LEVY, NO)
+    with pytest.raises(DoubtError, match="request for a proxy waits: 1"):
+        open_vote(office.client, tmp_path, "agm")
+    office.client.open_vote.assert_not_called()

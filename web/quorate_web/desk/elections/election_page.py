@@ -320,7 +320,7 @@ def _has_untold_change(status: ElectionStatus, election_set: ElectionSet | None)
 async def _closing_warnings(ctx: DeskContext, status: ElectionStatus) -> list[Text]:
     election = status.details.election
     warnings: Sequence[str] = closing_warnings(election)
-    if status.parts and "close" in status.allowed:
+    if (status.parts or election.meeting) and "close" in status.allowed:
         doubt = await ctx.desk.run(partial(doubt_about_closing, vote=election.name))
         warnings = doubt.messages if doubt else []
     return [error_text(warning) for warning in warnings]

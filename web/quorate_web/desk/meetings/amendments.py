@@ -4,7 +4,7 @@ from collections.abc import Mapping, Sequence
 
 from starlette.responses import Response
 
-from quorate_client import Client, Meeting, MeetingVote
+from quorate_client import Meeting, MeetingVote
 from quorate_office.agenda_numbers import amendments_to
 from quorate_office.meetings import amendments, votes
 from quorate_office.meetings.overview import Item
@@ -14,14 +14,6 @@ from quorate_web.desk.request import DeskContext
 from quorate_web.server.request import redirect
 
 Amendments = Sequence[amendments.Amendment]
-
-
-class UnansweredAmendments(Exception):  # noqa: N818 - an outcome's name
-    """The vote has not opened. `motion` is its name."""
-
-    def __init__(self, motion: str) -> None:
-        super().__init__(motion)
-        self.motion = motion
 
 
 async def read_all_amendments(
@@ -46,17 +38,6 @@ async def read_amendments(ctx: DeskContext, meeting: Meeting, motion: MeetingVot
     items = {vote.name: await read_item(ctx, meeting, vote) for vote in meeting.votes}
     by_motion = await read_all_amendments(ctx, meeting, items)
     return by_motion.get(motion.name, ())
-
-
-def check_of(ctx: DeskContext, client: Client) -> votes.Check:
-    """Return a check for opening a vote, which raises UnansweredAmendments."""
-
-    def check(meeting: Meeting, motion: MeetingVote) -> None:
-        for amendment in amendments.read_amendments(client, ctx.desk.folder, meeting, motion):
-            if amendment.awaits_answer:
-                raise UnansweredAmendments(motion.name)
-
-    return check
 
 
 def answer_first(ctx: DeskContext, motion: str) -> Response:

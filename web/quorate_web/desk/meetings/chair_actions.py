@@ -3,19 +3,19 @@
 Each form names the meeting in the field `name`, and most name a vote in the field `vote`.
 """
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import partial
 
 from starlette.responses import Response
 
-from quorate_client import Client, LocalError, MeetingVote, VoteState
+from quorate_client import LocalError, MeetingVote, VoteState
 from quorate_office.elections import decisions, manage
 from quorate_office.elections.closing import Doubt
-from quorate_office.meetings import agenda, chairing, changes, guards, rehearsal, votes
+from quorate_office.meetings import agenda, chairing, changes, rehearsal, votes
+from quorate_office.meetings.doubts import DoubtError
 from quorate_office.meetings.refusals import require
 from quorate_web.desk.meetings import screen
-from quorate_web.desk.meetings.amendments import UnansweredAmendments, answer_first, check_of
 from quorate_web.desk.meetings.meeting_request import (
     MeetingPage,
     back_to,
@@ -24,9 +24,9 @@ from quorate_web.desk.meetings.meeting_request import (
     read_meeting,
     readable_codes,
     require_confirmed,
-    review_of,
     show,
 )
+from quorate_web.desk.meetings.opening import open_or_ask
 from quorate_web.desk.meetings.secret_count import counts_of
 from quorate_web.desk.refusals import DeskError
 from quorate_web.desk.request import DeskContext, confirmed
@@ -54,7 +54,7 @@ class ClosePage(MeetingPage):
     vote: MeetingVote
     warnings: Sequence[Text]
     withholds: bool
-    """Whether all warnings are about ballots that would be withheld from the count."""
+    """Whether a warning is about ballots that would be withheld from the count."""
 
 
 @meeting_action("/meeting")
@@ -63,9 +63,11 @@ async def begin(ctx: DeskContext) -> Response | None:
     meeting = await read_meeting(ctx)
     name = meeting.name
     at_door = ctx.form.is_set("at_door")
-    if not confirmed(ctx) and await ctx.desk.run(lambda client: guards.is_early(client, meeting)):
+    begin_it = partial(chairing.begin_meeting, accepts=lambda _: confirmed(ctx))
+    try:
+        await ctx.desk.run(lambda client: begin_it(client, name, readable_codes(ctx)))
+    except DoubtError:
         return show(ctx, BeginPage(meeting=meeting, at_door=at_door))
-    await ctx.desk.run(lambda client: chairing.begin_meeting(client, name, readable_codes(ctx)))
     return back_to(ctx, "/meeting/door") if at_door else None
 
 
@@ -119,13 +121,15 @@ async def allow_paper(ctx: DeskContext) -> Response:
 @meeting_action("/meeting")
 async def open_vote(ctx: DeskContext) -> Response | None:
     """Open a vote, if its wording is still the one that the chair saw."""
-    return await _open_motion(ctx, partial(votes.open_vote, seen=ctx.form.value("seen")))
+    open_seen = partial(votes.open_vote, seen=ctx.form.value("seen"))
+    return await open_or_ask(ctx, open_seen, ctx.form.value("vote"))
 
 
 @meeting_action("/meeting")
-async def runoff(ctx: DeskContext) -> None:
+async def runoff(ctx: DeskContext) -> Response | None:
     """Add a vote's run-off, and open it."""
-    await _open(ctx, partial(votes.open_runoff, gettext=ctx.for_members))
+    open_runoff = partial(votes.open_runoff, gettext=ctx.for_members)
+    return await open_or_ask(ctx, open_runoff, ctx.form.value("vote"))
 
 
 @meeting_action("/meeting")
@@ -133,37 +137,12 @@ async def repeat(ctx: DeskContext) -> Response | None:
     """Add a vote once more, and open it for those who are present now."""
     count_all = ctx.form.is_set("count_all")
     open_repeat = partial(votes.open_repeat, gettext=ctx.for_members, count_every_ballot=count_all)
-    return await _open_motion(ctx, open_repeat)
-
-
-async def _open_motion(ctx: DeskContext, opener: Callable[..., votes.Opening]) -> Response | None:
-    """Like `_open`, but lead to the vote's form while its amendments await the chair's answer."""
-    try:
-        await _open(ctx, opener, checks_amendments=True)
-    except UnansweredAmendments as unanswered:
-        return answer_first(ctx, unanswered.motion)
-    return None
-
-
-async def _open(
-    ctx: DeskContext, opener: Callable[..., votes.Opening], *, checks_amendments: bool = False
-) -> None:
-    """Call one of the three functions that open a vote, with the arguments that they share."""
-    name = meeting_name(ctx)
-    vote = ctx.form.value("vote")
-    review = review_of(ctx)
-
-    def run(client: Client) -> None:
-        checks = {"check": check_of(ctx, client)} if checks_amendments else {}
-        codes = readable_codes(ctx)
-        opener(client, ctx.desk.folder, name, vote, codes=codes, review=review, **checks)
-
-    await ctx.desk.run(run)
+    return await open_or_ask(ctx, open_repeat, ctx.form.value("vote"))
 
 
 @meeting_action("/meeting")
 async def close_vote(ctx: DeskContext) -> Response | None:
-    """Close a vote, after any warning about its secrecy. Its result follows by itself."""
+    """Close a vote, or ask first if ballots are missing or at risk. Its result follows."""
     meeting = await read_meeting(ctx)
     vote = votes.opened_vote(meeting, ctx.form.value("vote"))
     folder = ctx.desk.folder
@@ -175,16 +154,18 @@ async def close_vote(ctx: DeskContext) -> Response | None:
     counts = counts_of(ctx.desk)
     if vote.state == VoteState.OPEN:
         counts.closed_by[vote.name] = ctx.officer
-    doubt = await ctx.desk.run(lambda client: votes.close_vote(client, vote, accepts, folder))
-    if doubt:
+    try:
+        await ctx.desk.run(lambda client: votes.close_vote(client, vote, accepts, folder))
+    except DoubtError as error:
+        doubt = error.doubt
         counts.closed_by.pop(vote.name, None)
         if doubt.is_objection:
-            raise LocalError(doubt.messages[0])
+            raise LocalError(doubt.messages[0]) from None
         page = ClosePage(
             meeting=meeting,
             vote=vote,
             warnings=[error_text(message) for message in doubt.messages],
-            withholds=all("withhold" in message.code for message in doubt.messages),
+            withholds=any("withhold" in message.code for message in doubt.messages),
         )
         return show(ctx, page)
 

@@ -1,26 +1,30 @@
 """The desk's form for a show of hands. It shows the outcome first, and enters it on a second press.
 
 The field `heads0` has the heads for the first choice, and `weights0` their weight. With
-`by`, the chair ticks members instead: `hand0` has the numbers of those who chose the first.
+`by`, the chair ticks members instead: `hand0` has the numbers of those who chose the first,
+and `others` the choice of those without a tick.
 """
 
 import asyncio
+from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from hashlib import sha256
+from typing import NamedTuple
 
 from babel.numbers import get_decimal_symbol
 from starlette.responses import Response
 
 from quorate_client import Client, LocalError, validation
-from quorate_counting.publishing.publication import Publication
+from quorate_common.messages import message_of
 from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.publishing.sentences import display_names
 from quorate_office.meetings.hands import (
+    AddedUp,
     HandsPlan,
     add_up,
-    cautions,
+    doubt_about_hands,
     enter_hands,
     first_held_us,
     plan_hands,
@@ -28,6 +32,7 @@ from quorate_office.meetings.hands import (
     read_total,
     scale_of,
     verdict_of,
+    warn_of_left_out,
 )
 from quorate_office.meetings.overview import Item, describe_vote
 from quorate_office.meetings.refusals import MeetingRefused
@@ -54,11 +59,21 @@ MAX_TICKED = 2000
 _MAX_DIGITS = 20
 
 
+class Person(NamedTuple):
+    """A member or guest in the hall, with the absent members whom they represent."""
+
+    name: str
+    number: int
+    proxies: Sequence["Person"] = ()
+
+
 @dataclass(frozen=True)
 class Preview:
     """The outcome that the typed totals would give, for the chair to confirm."""
 
     hands: Hands
+    unnamed: int
+    """How many members have no tick, and count as the chair has said of them."""
     outcome: Section
     draws_lots: bool
     cautions: Sequence[Text]
@@ -81,8 +96,9 @@ class HandsPage(MeetingFormPage):
     rows: Sequence[str]
     """The names of the choices, and of abstentions if they are counted apart."""
     can_tick: bool
-    members: Sequence[tuple[str, int]]
-    """The names and numbers of the members to tick. Empty if the chair enters totals."""
+    is_by_members: bool
+    people: Sequence[Person]
+    """Everybody to tick. If the chair enters totals, only the holders of proxies."""
     corrects: bool
     """Whether this replaces an annulled entry, whose time it then has by default."""
     zone: str
@@ -112,19 +128,20 @@ async def enter(ctx: DeskContext) -> Response | None:
 
     try:
         if _is_by_members(ctx, plan):
-            hands = await _add_up_ticks(ctx, plan)
+            hands, unnamed = await _add_up_ticks(ctx, plan)
         else:
             hands = await _parse_totals(ctx, plan)
-        result = preview_hands(plan, hands)
-        fingerprint = _fingerprint(ctx.form, plan, hands, result)
-        if ctx.form.value("checked") != fingerprint:
-            preview = await _preview(ctx, plan, hands, result, fingerprint)
+            unnamed = 0
+        preview = await _preview(ctx, plan, hands, unnamed)
+        if ctx.form.value("checked") != preview.fingerprint:
             return await _show(ctx, plan, preview=preview)
         await _store(ctx, plan, hands, held_us)
     except FormError as invalid:
         return await _show(ctx, plan, invalid.errors)
     except (MeetingRefused, LocalError) as error:
-        return await _show(ctx, plan, [FieldError("totals", refusal_text(error))])
+        lacks_others = getattr(message_of(error), "code", "") == "hands-others-missing"
+        field = "others" if lacks_others else "totals"
+        return await _show(ctx, plan, [FieldError(field, refusal_text(error))])
     return None
 
 
@@ -140,6 +157,7 @@ async def _store(ctx: DeskContext, plan: HandsPlan, hands: Hands, held_us: int) 
             seen=plan.vote.draft.digest.hex(),
             gettext=ctx.for_members,
             codes=readable_codes(ctx),
+            accepts=lambda doubt: not doubt.is_objection,  # the preview has shown its warnings
         )
 
     await ctx.desk.run(store)
@@ -175,16 +193,19 @@ def _is_by_members(ctx: DeskContext, plan: HandsPlan) -> bool:
     return is_wanted and len(plan.weights) <= MAX_TICKED
 
 
-async def _add_up_ticks(ctx: DeskContext, plan: HandsPlan) -> Hands:
+async def _add_up_ticks(ctx: DeskContext, plan: HandsPlan) -> AddedUp:
     """Return the totals of the ticked members and the others. Raises LocalError."""
     ticks = list[tuple[int, int]]()
-    for choice in range(len(plan.question.choices) + 2):  # then blank votes, and not voting
+    others = None
+    for choice in range(plan.not_voting + 1):
+        if ctx.form.value("others") == str(choice):
+            others = choice
         for value in ctx.form.values(f"hand{choice}"):
             if value.isdecimal():
                 ticks.append((choice, int(value[:_MAX_DIGITS])))
     names = await read_names(ctx, plan.meeting, [number for _, number in ticks])
     named = [(choice, number, names.get(number, str(number))) for choice, number in ticks]
-    return add_up(plan, named, plan.choice_of_others)
+    return add_up(plan, named, others)
 
 
 async def _parse_totals(ctx: DeskContext, plan: HandsPlan) -> Hands:
@@ -206,31 +227,47 @@ async def _parse_totals(ctx: DeskContext, plan: HandsPlan) -> Hands:
     return Hands(heads=tuple(totals["heads"]), weights=tuple(totals["weights"]))
 
 
-def _fingerprint(form: Form, plan: HandsPlan, hands: Hands, result: Publication) -> str:
-    """Return a hash of what the chair confirms. It differs if the outcome or the wording does."""
-    confirmed = (hands, form.value("held"), plan.vote.draft.digest, verdict_of(result))
-    return sha256(repr(confirmed).encode()).hexdigest()
-
-
-async def _preview(
-    ctx: DeskContext, plan: HandsPlan, hands: Hands, result: Publication, fingerprint: str
-) -> Preview:
-    warnings = await ctx.desk.run(lambda client: cautions(client, readable_codes(ctx), plan))
+async def _preview(ctx: DeskContext, plan: HandsPlan, hands: Hands, unnamed: int) -> Preview:
+    """Return what the chair confirms. Raises MeetingRefused and LocalError."""
+    result = preview_hands(plan, hands)
+    doubt = await ctx.desk.run(
+        lambda client: doubt_about_hands(client, ctx.desk.folder, readable_codes(ctx), plan)
+    )
+    # The form itself says that an open vote's ballots are annulled, and their number may grow.
+    messages = doubt.messages if doubt else ()
+    warnings = [message for message in messages if message.code != "hands-annuls"]
+    if not _is_by_members(ctx, plan):
+        warnings += warn_of_left_out(plan, hands)
+    held = ctx.form.value("held")
+    confirmed = (hands, held, plan.vote.draft.digest, verdict_of(result), warnings)
     return Preview(
         hands=hands,
+        unnamed=unnamed,
         outcome=sections(result, ctx.gettext)[0],
         draws_lots=plan.question.ties == "lot" and bool(result.results[0].ties),
         cautions=[error_text(warning) for warning in warnings],
-        fingerprint=fingerprint,
+        fingerprint=sha256(repr(confirmed).encode()).hexdigest(),
     )
 
 
-async def _members_to_tick(ctx: DeskContext, plan: HandsPlan) -> list[tuple[str, int]]:
-    if not _is_by_members(ctx, plan):
+async def _read_people(ctx: DeskContext, plan: HandsPlan) -> list[Person]:
+    """Return the page's `people`, by name."""
+    if len(plan.weights) > MAX_TICKED:
         return []
-    names = await read_names(ctx, plan.meeting, plan.weights)
-    members = [(names.get(number, str(number)), number) for number in plan.weights]
-    return sorted(members, key=lambda member: member[0].casefold())
+    in_hall = set(plan.holders.values())
+    if _is_by_members(ctx, plan):
+        in_hall |= plan.weights.keys() - plan.holders.keys()
+    names = {number: str(number) for number in (*in_hall, *plan.holders)}
+    names |= await read_names(ctx, plan.meeting, names)
+    by_name = sorted(names, key=lambda number: names[number].casefold())
+
+    proxies = defaultdict[int, list[Person]](list)
+    for number in by_name:
+        if number in plan.holders:
+            proxies[plan.holders[number]].append(Person(names[number], number))
+    return [
+        Person(names[number], number, proxies[number]) for number in by_name if number in in_hall
+    ]
 
 
 async def _show(
@@ -253,7 +290,8 @@ async def _show(
         vote_name=_vote_name(ctx),
         rows=rows,
         can_tick=0 < len(plan.weights) <= MAX_TICKED,
-        members=await _members_to_tick(ctx, plan),
+        is_by_members=_is_by_members(ctx, plan),
+        people=await _read_people(ctx, plan),
         corrects=bool(first_held_us(plan.meeting, plan.vote.name)),
         zone=ctx.zone,
         preview=preview,

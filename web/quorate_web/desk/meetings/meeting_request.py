@@ -5,7 +5,7 @@ outcome travels there as a notice, which is shown once.
 """
 
 import secrets
-from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import wraps
@@ -14,7 +14,6 @@ from typing import NamedTuple, TypeVar
 from starlette.responses import Response
 
 from quorate_client import LocalError, Meeting
-from quorate_office.meetings.exclusions import Review
 from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.roll.credentials import CodeList
@@ -113,33 +112,6 @@ def readable_codes(ctx: DeskContext) -> CodeList | None:
     return None
 
 
-class _UnseenProxiesError(LocalError):
-    """The chair has not been shown every member who would lose their vote."""
-
-    def __init__(self, lost: Iterable[str]) -> None:
-        super().__init__("the vote is not open")
-        self.texts = [error_text(warning) for warning in lost]
-
-
-def review_of(ctx: DeskContext) -> Review:
-    """Return a check that keeps a vote shut until the chair has seen who loses their proxy.
-
-    The form's field `lost` has the numbers of the members whom its page has named.
-    """
-    named = ctx.form.value("lost").split()
-
-    def review(lost: Mapping[int, str]) -> None:
-        if any(str(number) not in named for number in lost):
-            raise _UnseenProxiesError(lost.values())
-
-    return review
-
-
-def refusal_texts(error: MeetingRefused | LocalError) -> list[Text]:
-    """Like `refusal_text`, for a refusal that may have several reasons."""
-    return error.texts if isinstance(error, _UnseenProxiesError) else [refusal_text(error)]
-
-
 def require_confirmed(ctx: DeskContext) -> None:
     """Raise DeskError unless the confirmation box is ticked."""
     if not confirmed(ctx):
@@ -196,7 +168,7 @@ def meeting_action(path: str) -> Callable[[Action], Endpoint]:
             try:
                 return await action(ctx) or back_to(ctx, path)
             except (MeetingRefused, LocalError) as error:
-                return back_to(ctx, path, "bad", [lazy("That was not done"), *refusal_texts(error)])
+                return back_to(ctx, path, "bad", [lazy("That was not done"), refusal_text(error)])
 
         return desk_page(view)
 

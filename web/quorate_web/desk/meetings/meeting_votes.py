@@ -9,7 +9,6 @@ from starlette.responses import Response
 
 from quorate_client import (
     ActionOutcome,
-    Client,
     LocalError,
     Meeting,
     MeetingState,
@@ -23,9 +22,9 @@ from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.meetings.rewording import (
     Rewording,
+    check_meaning,
     count_instructions,
     plan_rewording,
-    require_correction,
 )
 from quorate_office.meetings.votes import find_item, is_unopened, open_vote, retitled, title_for
 from quorate_record.formats.meeting_vote import MIN_BALLOTS
@@ -42,13 +41,7 @@ from quorate_web.desk.elections.election_form import (
 from quorate_web.desk.elections.question_form import question_fields, without_stray_details
 from quorate_web.desk.fields import DeskForm, FieldError, FormError, read_number
 from quorate_web.desk.mail.mail_state import meeting_mail
-from quorate_web.desk.meetings.amendments import (
-    Amendments,
-    UnansweredAmendments,
-    answer_first,
-    check_of,
-    read_amendments,
-)
+from quorate_web.desk.meetings.amendments import Amendments, read_amendments
 from quorate_web.desk.meetings.meeting_request import (
     MeetingFormPage,
     Notice,
@@ -57,16 +50,14 @@ from quorate_web.desk.meetings.meeting_request import (
     meeting_action,
     read_meeting,
     read_names,
-    readable_codes,
     refusal_text,
-    refusal_texts,
     require_confirmed,
-    review_of,
     show_form,
     with_members,
     with_notice,
 )
 from quorate_web.desk.meetings.meetings import WEIGHTED, check_length, read_weighted
+from quorate_web.desk.meetings.opening import open_or_ask
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext
 from quorate_web.server.form import Form, FormFields
@@ -81,7 +72,6 @@ _IN_FORM = {"weight-identifies", "secrecy-rare-weights", "secrecy-quorum-reveals
 _SECRET_ROLL_CALL = lazy("A vote cannot be both secret and a roll call. Untick one of them.")
 _YES_OR_NO = {True: "yes", False: "no"}
 _NOT_OPEN = lazy("The vote is saved, but not open")
-_NO_MEANING = lazy("You have changed the wording. Say whether its meaning changes.")
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -293,7 +283,7 @@ async def save(ctx: DeskContext) -> Response:
             filled = {**ctx.filled, "replaces": [old.draft.digest.hex()]}
             return await _show(ctx, meeting, filled, [FieldError("save", _CHANGED)])
         return await _show(ctx, meeting, ctx.filled, [FieldError("save", refusal_text(error))])
-    return await _after_saving(ctx, meeting, result, effects, opens=submitted.opens)
+    return await _after_saving(ctx, result, effects, opens=submitted.opens)
 
 
 async def _check_meaning(
@@ -310,14 +300,10 @@ async def _check_meaning(
     rewording = await ctx.desk.run(
         lambda client: plan_rewording(client, folder, meeting, old, draft)
     )
-    is_asked = rewording.needs_answer and not rewording.follows_amendment
-    if is_asked and submitted.same_meaning is None:
-        raise FormError(FieldError("meaning", _NO_MEANING))
-    if submitted.same_meaning:
-        try:
-            require_correction(folder, rewording)
-        except LocalError as error:
-            raise FormError(FieldError("meaning", describe_error(error))) from None
+    try:
+        check_meaning(folder, rewording, is_correction=submitted.same_meaning)
+    except LocalError as error:
+        raise FormError(FieldError("meaning", describe_error(error))) from None
     return _describe_effects(meeting, rewording, is_correction=bool(submitted.same_meaning))
 
 
@@ -342,7 +328,7 @@ def _describe_effects(meeting: Meeting, rewording: Rewording, *, is_correction: 
 
 
 async def _after_saving(
-    ctx: DeskContext, meeting: Meeting, result: VoteResult, effects: Sequence[Text], *, opens: bool
+    ctx: DeskContext, result: VoteResult, effects: Sequence[Text], *, opens: bool
 ) -> Response:
     """Open the saved vote if asked to, unless the nodes warn about its secrecy."""
     risk = weighting.secrecy_risk(result.warnings)
@@ -353,22 +339,12 @@ async def _after_saving(
         by_heads = "" if weighting.is_about_quorum(risk) else result.name
         return with_notice(ctx, "/meeting", Notice("warn", texts, by_heads=by_heads))
 
-    def open_saved(client: Client) -> None:
-        codes = readable_codes(ctx)
-        review = review_of(ctx)
-        check = check_of(ctx, client)
-        folder = ctx.desk.folder
-        open_vote(
-            client, folder, meeting.name, result.name, codes=codes, review=review, check=check
-        )
-
     if opens:
         try:
-            await ctx.desk.run(open_saved)
-        except UnansweredAmendments as unanswered:
-            return answer_first(ctx, unanswered.motion)
+            if question := await open_or_ask(ctx, open_vote, result.name):
+                return question
         except (MeetingRefused, LocalError) as error:
-            return back_to(ctx, "/meeting", "bad", [_NOT_OPEN, *refusal_texts(error)])
+            return back_to(ctx, "/meeting", "bad", [_NOT_OPEN, refusal_text(error)])
     unseen = [text for text in result.warnings if getattr(text, "code", "") not in _IN_FORM]
     if effects:
         texts = [lazy("The vote is saved"), *effects, *map(error_text, unseen)]
@@ -390,7 +366,7 @@ async def _store(
             agenda.reword_vote,
             position=position,
             seen=submitted.seen,
-            is_correction=bool(submitted.same_meaning),
+            is_correction=submitted.same_meaning,
         )
         folder = ctx.desk.folder
         return await ctx.desk.run(lambda client: reword(client, folder, meeting, old, draft))
@@ -476,4 +452,5 @@ async def delete(ctx: DeskContext) -> None:
     require_confirmed(ctx)
     meeting = await read_meeting(ctx)
     vote = ctx.form.value("vote")
-    await ctx.desk.run(lambda client: agenda.remove_vote(client, meeting, vote, ctx.desk.folder))
+    remove = partial(agenda.remove_vote, accepts=lambda _: True)  # the box is ticked
+    await ctx.desk.run(lambda client: remove(client, meeting, vote, ctx.desk.folder))

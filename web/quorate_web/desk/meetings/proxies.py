@@ -14,7 +14,6 @@ from quorate_office.meetings import door
 from quorate_office.meetings.door_lists import ProxyList, read_proxy_list
 from quorate_office.meetings.members import MeetingMembers, is_guest
 from quorate_office.meetings.refusals import MeetingRefused
-from quorate_office.meetings.walk_ins import look_alikes
 from quorate_office.roll.directory import Directory, Member
 from quorate_web.desk.fields import FieldError, FormError
 from quorate_web.desk.meetings.door import MAX_SEARCH_CHARS, read_member_number
@@ -105,12 +104,13 @@ def _record_proxy(directory: Directory, meeting: Meeting, form: Form) -> Notice:
         [member] = _find_people(form, members, "member")
         name = form.value("holder")
         try:
-            holder, given = door.give_proxy_to_guest(directory, meeting.name, member, name)
+            holder, given = door.give_proxy_to_guest(
+                directory, meeting.name, member, name, despite_look_alikes=form.is_set("unlike")
+            )
         except (NotDone, Unknown):  # no fault of the name
             raise
         except LocalError as error:
             raise FormError(FieldError("holder", describe_error(error))) from None
-        warnings += map(_look_alike_warning, look_alikes(directory, holder.display_name))
     else:
         member, holder = _find_people(form, members, "member", "holder")
         given = door.give_proxy(directory, meeting.name, member, holder)
@@ -128,13 +128,6 @@ def _record_proxy(directory: Directory, meeting: Meeting, form: Form) -> Notice:
     if is_guest(holder):
         texts.append(lazy("A guest gets no invitation. They get their code at the door."))
     return Notice("warn" if warnings else "good", texts)
-
-
-def _look_alike_warning(member: Member) -> Text:
-    return lazy(
-        "%(name)s is on the member list. If you meant them, revoke this proxy and enter it again.",
-        name=member.display_name,
-    )
 
 
 def _find_people(form: Form, members: MeetingMembers, *fields: str) -> list[Member]:

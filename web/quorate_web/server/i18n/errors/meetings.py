@@ -22,7 +22,22 @@ TEXTS = {
         "With fewer than %(least)s ballots, a secret vote cannot be counted. Wait for more, or "
         "annul it."
     ),
+    "vote-ballots-missing": lazy(
+        "Ballots that are still missing: %(missing)s of %(entitled)s. Once you close the vote, "
+        "these members cannot vote."
+    ),
+    "proxy-requests-wait": lazy(
+        "Absent members whose request for a proxy waits: %(count)s. They are not represented as "
+        "they asked until you accept it."
+    ),
     "vote-unfinished": lazy("A vote has no result yet. Finish or annul it first."),
+    "rewording-meaning-missing": lazy(
+        "You have changed the wording. Say whether its meaning changes."
+    ),
+    "rewording-deletes": lazy(
+        "A secret vote takes no instructions, so saving deletes those of absent members: "
+        "%(count)s. To confirm that, choose “Yes, the meaning changes”."
+    ),
     # Secret votes in a meeting
     "charter-unknown": lazy("This meeting's secret votes need a newer version of Quorate."),
     "meeting-key-missing": lazy(
@@ -40,6 +55,7 @@ TEXTS = {
     "hands-needs-upgrade": lazy(
         "To enter it again after the meeting, every server needs version 0.5. Ask your operator."
     ),
+    "hands-others-missing": lazy("Say how the members without a tick voted. They are %(count)s."),
     "hands-unfit": lazy("In one row, the number of members does not fit their weight. Check both."),
     "vote-awaits-paper": lazy("A vote waits for its paper ballots. Enter them first, or annul it."),
     # The door
@@ -48,6 +64,10 @@ TEXTS = {
     ),
     "guest-impossible": lazy(
         "This meeting has no member list of its own, so only members can hold proxies."
+    ),
+    "guest-alike": lazy(
+        "The member list has a similar name: %(names)s. If you mean that member, enter their name "
+        "and clear the first box below. Otherwise tick the second box too."
     ),
     "guest-is-member": lazy(
         "%(name)s is a member, so clear the box below. For another person of that name, add "
