@@ -71,8 +71,8 @@ def from_code(
 ) -> None:
     """Save the keys derived from the code on your letter in FILE.
 
-    You can then vote with the file instead of the code. Anyone who knows the code can derive the
-    same keys, including the registrar. `quorate key replace` gives you keys that only you have.
+    You can then use the file wherever your lasting code works. Anyone who knows the code can derive
+    the same keys, including the registrar. `quorate key replace` gives you keys that only you have.
 
     Example: quorate key from-code ada.pem
     """

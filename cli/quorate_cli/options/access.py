@@ -61,7 +61,7 @@ class Access:
         except ValueError:
             raise LocalError(
                 f"{source}: must hold your code, the whole link from your mail or from an "
-                "officer, or your ballot file"
+                "officer, or your ballot file; a key file goes with --as VOTER --key FILE"
             ) from None
         self.code_lookup = derive_lookup(code)
         self.readers.append(client.voter_by_code(fields.get("name", ""), code))

@@ -228,6 +228,20 @@ VoterKeyOption = Annotated[
 ]
 
 
+ReaderOption = Annotated[
+    str | None, name_option("--as", "VOTER", "With --key: read as this voter.")
+]
+
+
+def read_as_voter(settings: Settings, voter: str | None, key: Path | None) -> None:
+    """Let the command read as the voter of --as and --key, if they are given."""
+    if voter is None and key is None:
+        return
+    if voter is None or key is None:
+        raise typer.BadParameter("--as VOTER and --key FILE must be given together")
+    load_voter(settings, voter, key, None, use_code=False)
+
+
 def load_optional_voter(settings: Settings, voter: str | None, key: Path | None) -> VoterKey | None:
     """Return the acting voter, or None if the registrar acts with a certificate."""
     if voter is not None and key is not None:

@@ -15,6 +15,7 @@ from quorate_cli.options.common import (
     file_option,
     with_settings,
 )
+from quorate_cli.options.prompts import ReaderOption, VoterKeyOption, read_as_voter
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line, with_names
 from quorate_cli.output.outcomes import Deleted, rejected, require_available
@@ -72,6 +73,8 @@ def result(  # noqa: PLR0913 - as many ways to write it
         ),
     ] = None,
     to: Annotated[Path | None, file_option("--output", "Write the result to this file.")] = None,
+    voter: ReaderOption = None,
+    key: VoterKeyOption = None,
 ) -> None:
     """Show the result of an election: who is elected, and the full count.
 
@@ -86,6 +89,7 @@ def result(  # noqa: PLR0913 - as many ways to write it
         raise typer.BadParameter(f"give --json or --format {form}, not both")
     if form is None:
         form = Format.JSON if settings.json else Format.TABLE
+    read_as_voter(settings, voter, key)
     kind = BALLOTS if form in _BALLOT_FORMATS else RESULT
     if to is not None:
         check_output(to, kind)  # now, since --wait may take days

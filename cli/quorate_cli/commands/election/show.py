@@ -13,7 +13,15 @@ from quorate_cli.options.common import (
     file_option,
     with_settings,
 )
-from quorate_cli.options.prompts import CodeFromOption, CodeOption, OptionalAsOption, load_voter
+from quorate_cli.options.prompts import (
+    CodeFromOption,
+    CodeOption,
+    OptionalAsOption,
+    ReaderOption,
+    VoterKeyOption,
+    load_voter,
+    read_as_voter,
+)
 from quorate_cli.output import console, elections
 from quorate_cli.output.elections import (
     ballot_lines,
@@ -35,13 +43,21 @@ OfficerOption = Annotated[
 
 
 @with_settings
-def show(settings: Settings, name: NameArgument, *, officer: OfficerOption = False) -> None:
+def show(
+    settings: Settings,
+    name: NameArgument,
+    *,
+    officer: OfficerOption = False,
+    voter: ReaderOption = None,
+    key: VoterKeyOption = None,
+) -> None:
     """Show an election's questions, voter groups, times and turnout.
 
     An officer also sees its named voters.
 
     Example: quorate election show lunch
     """
+    read_as_voter(settings, voter, key)
     with settings.client() as client:
         try:
             details = client.get_election_details(name, as_officer=officer)
