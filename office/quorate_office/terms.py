@@ -20,7 +20,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from quorate_client import Client, LocalError, WrittenElection
+from quorate_client import Client, LocalError, Meeting, WrittenElection
 from quorate_client.errors import local_error
 from quorate_common.sample_members import GROUP, is_practice
 from quorate_counting.definition import (
@@ -34,14 +34,17 @@ from quorate_counting.definition import (
 from quorate_counting.rules import Quorum
 from quorate_office.roll.voter_counts import count_voters, count_weights
 from quorate_record.formats.definition import Definition as SealedDefinition
-from quorate_record.meetings import MeetingTerms
+from quorate_record.meetings import MeetingTerms, VoteDraft
 
 USUAL_CODES = ELECTION_CODES
 USUAL_AUDIENCE = MEMBERS
 USUAL_QUORUM_COUNTS: Final = "represented"
-WEIGHTS_UNCHOSEN = "weights-unconfirmed"
-"""The code of the refusal by rule 4."""
 _IN_A_FILE = "write weighted = true to count them, or weighted = false for one vote each"
+VOTES_LACK_WEIGHTING = (
+    f"members have different weights, so no vote opens until you choose: in the meeting's file, "
+    f"{_IN_A_FILE}, and run `quorate meeting create FILE --replace`; or give a new vote "
+    "--weighted or --one-vote-each"
+)
 
 
 def settle(client: Client, folder: Path | None, written: WrittenElection) -> WrittenElection:
@@ -130,22 +133,22 @@ def _with_stated_weighting(written: WrittenElection) -> WrittenElection:
     return replace(written, definition=definition, parts=parts)
 
 
-def lacks_weighting(definition: Definition, weights: Collection[int]) -> bool:
-    """Return whether rule 4 keeps it from opening. `weights` are those that its voters have.
+def _states_weighting(definition: Definition) -> bool:
+    """Return whether it says for every question if weights count.
 
     Named voters are a committee, which counts by heads unless the definition says otherwise.
     """
-    if definition.weighted or definition.named_voters or len(weights) <= 1:
-        return False
-    return any(question.weighted is None for question in definition.questions)
+    if definition.weighted or definition.named_voters:
+        return True
+    return all(question.weighted is not None for question in definition.questions)
 
 
 def require_weighting(
     definition: Definition, weights: Collection[int], advice: str = _IN_A_FILE
 ) -> None:
-    """Raise LocalError if the definition `lacks_weighting`."""
-    if lacks_weighting(definition, weights):
-        raise local_error(f"members have different weights; {advice}", code=WEIGHTS_UNCHOSEN)
+    """Raise LocalError by rule 4. `weights` are those that its voters have."""
+    if len(weights) > 1 and not _states_weighting(definition):
+        raise local_error(f"members have different weights; {advice}", code="weights-unconfirmed")
 
 
 def require_openable(written: WrittenElection, weights: Collection[int]) -> None:
@@ -187,3 +190,23 @@ def settle_quorum(quorum: Quorum | None, like: Quorum | None) -> Quorum | None:
     if quorum is None or quorum.counts != "ballots":
         return quorum
     return replace(quorum, counts=USUAL_QUORUM_COUNTS if like is None else like.counts)
+
+
+def vote_lacks_weighting(client: Client, meeting: Meeting, draft: VoteDraft) -> bool:
+    """Return whether rule 4 keeps a meeting's vote from opening.
+
+    A meeting without `codes` is older than that rule, and finishes with one vote each (rule 5).
+    """
+    terms = meeting.terms
+    members = meeting.presence.members
+    if not terms.codes or terms.weighted is False or members.weight == members.voters:
+        return False
+    if _states_weighting(draft.definition(terms, 0)):
+        return False
+    return len(count_weights(client, terms.groups)) > 1
+
+
+def require_vote_weighting(client: Client, meeting: Meeting, draft: VoteDraft) -> None:
+    """Raise LocalError if rule 4 keeps the vote from opening."""
+    if vote_lacks_weighting(client, meeting, draft):
+        raise local_error(VOTES_LACK_WEIGHTING, code="meeting-weights-unconfirmed")

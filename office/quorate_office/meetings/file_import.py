@@ -27,10 +27,16 @@ from quorate_office.meetings.rewording import (
     plan_rewording,
     record_rewording,
 )
+from quorate_office.meetings.votes import is_unopened
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.shares.units import with_unit_of
-from quorate_office.terms import settle_meeting, settle_quorum
+from quorate_office.terms import (
+    VOTES_LACK_WEIGHTING,
+    settle_meeting,
+    settle_quorum,
+    vote_lacks_weighting,
+)
 from quorate_record.meetings import MeetingTerms, VoteDraft
 
 _Drafts = Mapping[str, VoteDraft]
@@ -95,7 +101,7 @@ def save_meeting(
     if problem := follow_members(client, codes, saved):
         warnings.append(f"{name}: not all members are in it yet: {problem}")
     follow_meeting(client, folder, name)
-    warnings += _weighting_warnings(written, saved, drafts, changed)
+    warnings += _weighting_warnings(client, written, saved, drafts, changed)
     return Saved(bool(changed), warnings)
 
 
@@ -276,10 +282,17 @@ def _changed_votes(known: Meeting, drafts: _Drafts) -> list[MeetingVote]:
 
 
 def _weighting_warnings(
-    written: WrittenMeeting, saved: Meeting, drafts: _Drafts, changed: Mapping[str, Sequence[str]]
+    client: Client,
+    written: WrittenMeeting,
+    saved: Meeting,
+    drafts: _Drafts,
+    changed: Mapping[str, Sequence[str]],
 ) -> list[str]:
     """Return warnings about weights. `changed` has the nodes' warnings, by each changed name."""
     warnings = list[str]()
+    unopened = filter(is_unopened, saved.votes)
+    if any(vote_lacks_weighting(client, saved, vote.draft) for vote in unopened):
+        warnings.append(f"{written.name}: {VOTES_LACK_WEIGHTING}")  # before the hall is full
     without_choice = {name for name, vote in written.votes_by_name.items() if not vote.small}
     for name, draft in drafts.items():
         if name not in changed or name not in without_choice:

@@ -57,6 +57,7 @@ from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.shares.reading import Scale, as_message, read_share
 from quorate_office.roll.shares.units import share_settings
+from quorate_office.terms import require_vote_weighting
 from quorate_record.meetings import MAX_MEETING_VOTES, EntitledSet, Proxy
 from quorate_record.offline_votes import Hands, measures_of
 
@@ -198,7 +199,9 @@ def plan_hands(client: Client, meeting: str, which: str, *, held_us: int = 0) ->
         raise Unsupported(NEEDS_FORMAT_6)
     guards.require_no_other_vote(current, vote.name)
     require_candidates(vote.draft.questions)
-    if not votes.is_unopened(vote):
+    if votes.is_unopened(vote):
+        require_vote_weighting(client, current, vote.draft)
+    else:
         _check_room_for_copy(client, current, vote)
 
     now_us = validation.timestamp(client.cluster_clock(), "now").ToMicroseconds()

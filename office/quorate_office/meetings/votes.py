@@ -47,6 +47,7 @@ from quorate_office.nomination_checks import require_candidates
 from quorate_office.publishing import find_publication
 from quorate_office.roll.credentials import CodeList
 from quorate_office.sealed import actions
+from quorate_office.terms import require_vote_weighting
 from quorate_record.meetings import VoteDraft
 
 MAX_TITLE_CHARS = 120
@@ -231,6 +232,7 @@ def open_vote(  # noqa: PLR0913 - a vote, what the chair saw, and the officer's 
             require_https(folder, current.terms.groups)
         follow_members(client, codes, current)
         follow_meeting(client, folder, meeting)
+        require_vote_weighting(client, client.get_meeting(meeting), vote.draft)
         require_accepted(doubt_about_opening(client, folder, codes, current, vote), accepts)
         _open(client, folder, current, vote)
     elif vote.state == VoteState.OPENING:

@@ -11,6 +11,10 @@ TEXTS = {
     "proxy-not-secret": lazy(
         "This desk lacks the holder's code, so this proxy cannot vote in secret."
     ),
+    "meeting-weights-unconfirmed": lazy(
+        "Members have different weights. In the meeting's settings, choose “By weight” or “One "
+        "vote each”."
+    ),
     "meeting-code-used": lazy(
         "The code of %(name)s has voted in the open vote, and that ballot stays. Replace the code "
         "after the vote. If they did not cast the ballot, note a dispute below."
