@@ -16,6 +16,8 @@ from quorate_proto.v1.election_pb2 import Election
 
 CURE = "quorate clock set-back"
 """The command that corrects a cluster clock that is ahead."""
+LONGEST_PAUSE = timedelta(days=7)
+"""A starting node compares its clock with the last log entry, which may well be this old."""
 
 
 class ClockAhead(NamedTuple):
@@ -50,6 +52,11 @@ class ClockWait(NamedTuple):
     leap: timedelta
     time_left: timedelta
     at_start: bool
+
+    @property
+    def suggests_wrong_clock(self) -> bool:
+        """Whether the clock has jumped, as opposed to time having passed before a restart."""
+        return not self.at_start or self.leap > LONGEST_PAUSE
 
     def __str__(self) -> str:
         """Describe the wait for the command line. The text calls the node "it"."""

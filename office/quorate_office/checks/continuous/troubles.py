@@ -234,7 +234,7 @@ def _node_troubles(facts: Facts) -> Iterator[Trouble]:
 
 def _clock_troubles(facts: Facts) -> Iterator[Trouble]:
     nodes = facts.nodes or ()
-    if clock_waits(nodes):
+    if any(wait.suggests_wrong_clock for wait in clock_waits(nodes)):
         yield Trouble(Key(Kind.CLOCK_LEAP))
     if ClockAhead.of(nodes) is not None:
         yield Trouble(Key(Kind.CLOCK_AHEAD))
