@@ -92,6 +92,13 @@ class Crashes:
             self._injector.note(node, f"is paused for {seconds} s")
             node.process.life.spend(seconds)
 
-    def stop_one(self) -> None:
-        """Stop a node as an operator would."""
-        self._loop.create_task(self._injector.any_node().stop(), context=self._loop.outside)
+    def stop_some(self) -> None:
+        """Stop a node as an operator would. If it leads, a follower stops a moment later."""
+        node = self._injector.any_node()
+        self._stop(node)
+        followers = [other for other in self._cluster.nodes if other is not node]
+        if node is self._cluster.leader and followers:
+            self._injector.later((0.0, 0.02), self._stop, self._rng.choice(followers))
+
+    def _stop(self, node: SimNode) -> None:
+        self._loop.create_task(node.stop(), context=self._loop.outside)

@@ -107,6 +107,12 @@ def late_vote_unconfirmed() -> Generator[None]:
         yield
 
 
+@mutation("a stopping member begins no campaign")
+def stopping_member_campaigns() -> Generator[None]:
+    with patch.object(LeaderElection, "stop_campaigning", always(None)):
+        yield
+
+
 @mutation("pre-vote and stickiness")
 def no_pre_vote() -> Generator[None]:
     def before_tick(self: Any) -> None:

@@ -119,7 +119,7 @@ def kinds(injector: Injector, restarts: Restarts) -> list[Callable[[], None]]:
         machine.fail_disk,
         machine.move_clock,
         crashes.pause,
-        crashes.stop_one,
+        crashes.stop_some,
         machine.lose_disk,
         machine.damage_disk,
         copies.roll_back,

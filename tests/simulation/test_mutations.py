@@ -44,6 +44,7 @@ SIMULATED = {
     "changes-overlap": ("hurry", 3, 4, "before the one before it was committed"),
     "change-in-unproven-term": ("hurry", 3, 4, "before an entry of its own term"),
     "change-without-majority": ("hurry crash_one", 3, 4, "reaches no majority"),
+    "stopping-member-campaigns": ("stop_some", 3, 1, "while it was stopping"),
     "format-unasked": ("crash_one", 3, 1, "an older program was sent a config"),
     "removed-stay-welcome": ("remove crash_one", 5, 1, "who is no member"),
 }

@@ -33,6 +33,7 @@ class WatchedDriver(Driver[Elections]):
         self._owner, self._applied, self._trace = name, applied, trace
         self._forces = False
         self._searched_at = 0.0
+        self._stopping_term: int | None = None
 
     def _open(self) -> None:
         super()._open()
@@ -90,6 +91,11 @@ class WatchedDriver(Driver[Elections]):
             self._note([f"let {hello.name} in, who is no member"])
         return answer
 
+    async def stop(self) -> None:
+        """Stop, and lead no later term meanwhile."""
+        self._stopping_term = self._node.raft.term
+        await super().stop()
+
     def _note(self, errors: Iterable[str]) -> None:
         for error in errors:
             if f"{self._owner} {error}" not in self._applied.violations:
@@ -115,6 +121,8 @@ class WatchedDriver(Driver[Elections]):
             self._note(against_following(self._node.raft, self.status.configuration, self._applied))
         if self._node.raft.is_leader:
             self._applied.leads(self._owner, self._node.raft.term)
+            if self._stopping_term is not None and self._node.raft.term > self._stopping_term:
+                self._note(["took the leadership while it was stopping"])
 
 
 class Engine:

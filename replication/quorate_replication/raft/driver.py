@@ -181,9 +181,10 @@ class Driver(Generic[S]):
     async def _transfer_leadership(self) -> None:
         """Transfer leadership before stopping, so that clients see no election timeout.
 
-        The transfer is retried if this member is elected again. A follower stays to vote until a
-        leader is known. Without a quorum there is nothing to wait for.
+        A campaign that is under way may still be won, and then a transfer follows. A follower
+        stays to vote until a leader is known. Without a quorum there is nothing to wait for.
         """
+        self._node.election.stop_campaigning()
         deadline = self._loop.time() + TRANSFER_TIMEOUT_S
         while not self._stopped and self._loop.time() < deadline:
             self._call_guarded(self._node.transfer_leadership)

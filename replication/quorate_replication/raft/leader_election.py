@@ -19,6 +19,8 @@ its heartbeats would keep those that still hear it from joining a healthy majori
 Rule 8: a voter that a slow disk has held up answers all waiting requests at once. That must not
 start two campaigns. So a member that grants a pre-vote gives up its own round of them. And a member
 that has just voted grants none for an election timeout, in which its candidate may win.
+Rule 9: a member that is stopping still votes, but begins no campaign, even at the leader's request.
+Otherwise two that stop together would hand the leadership back and forth.
 
 Check-quorum is the other half of rule 2: a leader steps down if no majority answers it in time.
 That time is SyncObj's `leaderFallbackTimeout`.
@@ -83,6 +85,7 @@ class LeaderElection:
         self._candidacy = Candidacy(raft, 0, 0.0)
         self.is_transfer = False
         """Whether this member campaigns because the leader asked it to."""
+        self._is_stopping = False
 
     # ------------------------------------------------------------------ timeouts
 
@@ -157,6 +160,14 @@ class LeaderElection:
 
     # ------------------------------------------------------------------ campaigning
 
+    def stop_campaigning(self) -> None:
+        """Begin no more campaigns, because this member is about to stop (rule 9)."""
+        self._is_stopping = True
+
+    def _may_lead(self) -> bool:
+        """Return whether this member may campaign at all (rules 4 and 9)."""
+        return self._counts() and self._raft.is_voter and not self._is_stopping
+
     def before_tick(self) -> None:
         """Let SyncObj campaign only after a successful pre-vote."""
         raft = self._raft
@@ -164,7 +175,7 @@ class LeaderElection:
         raft.may_campaign = False
         if raft.is_leader or self.deadline >= raft.now():
             return
-        if not (self._counts() and raft.is_voter):  # rule 4
+        if not self._may_lead():
             self._set_deadline(raft.now() + raft.next_timeout())
         elif self._won_pre_vote or raft.transfer_requested or not raft.voters:
             self._campaign()
@@ -294,5 +305,5 @@ class LeaderElection:
 
     def on_timeout_now(self, peer: str, message: TimeoutNow) -> None:
         """Campaign at once, without a pre-vote, at the leader's request."""
-        if self._counts() and self._raft.is_voter and message.term == self._raft.term:
+        if self._may_lead() and message.term == self._raft.term:
             self._raft.handle(peer, message)

@@ -315,3 +315,15 @@ def test_a_vote_of_an_older_term_does_not_use_up_its_voters_vote(lone: MakeLone)
     assert not member.member.raft.is_leader
     member.receive("n3", Vote(2))
     assert member.member.raft.is_leader
+
+
+def test_a_stopping_member_votes_but_does_not_campaign_even_on_request(lone: MakeLone) -> None:
+    member = lone(0, 1, term=1)
+    member.follow("n2", 1)
+    member.member.election.stop_campaigning()
+    member.receive("n2", TimeoutNow(1))
+    member.pass_time(5)
+    assert not member.sent(RequestVote)
+    assert not member.sent(RequestPreVote)
+    member.receive("n3", RequestVote(2, 2, 1))
+    assert member.sent(Vote, "n3")
