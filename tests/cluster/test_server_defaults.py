@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -24,7 +25,8 @@ pytestmark = [
 OWNER, DESK = 12345, "https://desk.example.org"
 # Any user can read the package's libraries. These may lie below a private folder, such as tox's.
 PROGRAM = """
-import encodings.utf_8_sig, os, pathlib, sys  # other users may be unable to read this Python
+import encodings.utf_8_sig, encodings.utf_16_le  # other users may be unable to read this Python
+import os, pathlib, sys
 sys.path = [f"/proc/self/fd/{os.open(it, os.O_RDONLY)}" for it in sys.path if os.path.isdir(it)]
 from quorate_cli.main import main
 from quorate_operations import packaged
@@ -78,6 +80,13 @@ def test_root_needs_no_options_and_leaves_no_files(run, tmp_path):
     assert list(tmp_path.iterdir()) == []
 
 
+def test_an_officers_command_says_where_to_run_it_and_works_there(run):
+    refusal = run("election list")
+    [folder] = re.findall(r"`cd (\S+)`", refusal)
+    [options] = re.findall(r"`runuser -u quorate-office -- quorate (.*)`", refusal)
+    assert "elections" in json.loads(run(f"{options} election list --json", OWNER, folder))
+
+
 @pytest.mark.extended
 def test_the_doctor_names_the_command_for_a_dead_site(run, root):
     settings = root / packaged.WEB / "web.toml"
@@ -106,7 +115,7 @@ def test_a_server_without_a_desk_says_so(run, root):
 @pytest.mark.extended
 def test_the_server_is_only_a_fallback(run, tmp_path, monkeypatch):
     (tmp_path / "members.csv").write_text("name\nAda\n")
-    assert "which cluster?" in run("roll import members.csv")
+    assert "on a server with a desk" in run("roll import members.csv")
     run("desk invite --public-url https://own.example.org")
     assert AccountStore(tmp_path).current().invitations
     assert json.loads(run("desk status --json"))["folder"] == str(tmp_path)

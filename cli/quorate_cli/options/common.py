@@ -107,9 +107,7 @@ class Settings:
                 return DEFAULT_FOLDER
         except OSError as error:  # as in root's home, while root acts as a desk's user
             raise LocalError(f"{DEFAULT_FOLDER / FILE_NAME}: {error.strerror}") from None
-        raise LocalError(
-            f"which cluster? give --cluster DIR or --endpoints, or set {CLUSTER_VARIABLE}"
-        )
+        raise _no_cluster()
 
     def flags(self) -> list[str]:
         """Return the flags that select the same cluster in another command."""
@@ -152,6 +150,22 @@ class Settings:
         """Close the client of `query_client`."""
         while self.kept_clients:
             self.kept_clients.pop().close()
+
+
+def _no_cluster() -> LocalError:
+    """Return the error for a command without a cluster. On a server, it says where to run it."""
+    from quorate_operations import packaged  # noqa: PLC0415 - other commands do without it
+
+    if not packaged.is_server():
+        return LocalError(
+            f"which cluster? give --cluster DIR or --endpoints, or set {CLUSTER_VARIABLE}"
+        )
+    return LocalError(
+        "on a server, run `certificate`, `secret` and `member` in `sudo quorate server shell`, and"
+        " restart a node with systemctl. Run an officer's command on a server with a desk: after"
+        f" `sudo -i` and `cd {packaged.path(packaged.DESK)}`, begin it with"
+        " `runuser -u quorate-office -- quorate --cluster ../cluster`"
+    )
 
 
 def option_words(options: Mapping[str, object]) -> list[str]:

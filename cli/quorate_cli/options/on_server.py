@@ -5,6 +5,7 @@ desk are in fixed folders, so these commands work there without `--cluster` or `
 
 Rule 1. They apply only if neither an option, the environment nor the current folder has a cluster.
 Rule 2. Other commands have none: they would write members' codes into root's current folder.
+        Their error says where to run them.
 """
 
 import os
