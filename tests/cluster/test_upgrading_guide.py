@@ -87,6 +87,23 @@ def test_a_node_that_is_not_ready_ends_the_restarts(tmp_path: Path) -> None:
         user.run("node", "restart", "n2")  # a node that is down is started
 
 
+def test_a_restart_that_takes_the_majority_away_needs_confirmation(tmp_path: Path) -> None:
+    cluster = LocalCluster(tmp_path / "cluster", nodes=3)
+    user = User(tmp_path)
+    with detached_up(user):
+        user.run("chaos", "kill", "n3")
+        before = running_nodes(cluster.folder)
+        refusal = user.run("node", "restart", "n1", status=2)
+        assert "without n3, no majority is left" in refusal.stderr
+        assert "--yes" in refusal.stderr
+        assert running_nodes(cluster.folder) == before
+
+        user.run("node", "restart", "n1", "--yes")
+        assert running_nodes(cluster.folder)["n1"] != before["n1"]
+        user.run("node", "restart", "n3", "n2")
+        assert running_nodes(cluster.folder)["n2"] != before["n2"]
+
+
 def test_up_ends_when_its_folder_is_moved_and_runs_in_the_new_place(tmp_path: Path) -> None:
     cluster = LocalCluster(User(tmp_path).at("old").folder / "cluster", nodes=1)
     moved = User(tmp_path)

@@ -31,14 +31,18 @@ from quorate_cli.options.common import (
     NewFolderArgument,
     check_node_names,
 )
+from quorate_cli.options.majority import confirm_lost_majority
+from quorate_cli.options.prompts import YesOption
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line, with_names
 from quorate_cli.output.new_cluster import new_cluster_json, new_cluster_lines
 from quorate_cli.output.supervisor_events import EventPrinter
 from quorate_client import Profile, event_loop
+from quorate_common.address import parse_address
 from quorate_common.output_queue import drain, queue_output
 from quorate_operations.backups.receipt_keys import data_folders, install_keys, lacking_keys
-from quorate_operations.processes.process_table import DESK
+from quorate_operations.hostnames import is_loopback
+from quorate_operations.processes.process_table import DESK, running_nodes
 from quorate_operations.provision import Ports, provision
 from quorate_operations.supervisor import run_up, shut_down
 from quorate_operations.supervisor.detach import UP_LOG, detach
@@ -190,15 +194,19 @@ def _detaching_printer(
     return report
 
 
-def down(directory: FolderArgument, *, as_json: JsonOption = False) -> None:
+def down(directory: FolderArgument, *, yes: YesOption = False, as_json: JsonOption = False) -> None:
     """Stop a cluster's nodes and web servers on this machine.
 
     Also stops `quorate up` or `start`, and any processes left behind by one that was killed. Safe
-    to repeat.
+    to repeat. It asks first if nodes on other machines would lose their majority because one of
+    them is down.
 
     Example: quorate down cluster
     """
-    Profile.load(directory)  # refuse a folder that is not a cluster's
+    profile = Profile.load(directory)
+    hosts = [parse_address(node.client)[0] for node in profile.nodes]
+    if not all(map(is_loopback, hosts)):  # otherwise the whole cluster is meant to stop
+        confirm_lost_majority(profile, running_nodes(directory), yes=yes)
     stopped = shut_down(directory)
     lines = []
     if stopped.up is not None:

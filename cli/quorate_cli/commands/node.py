@@ -22,6 +22,7 @@ from quorate_cli.options.common import (
     folder_of,
     outer_settings,
 )
+from quorate_cli.options.majority import confirm_lost_majority
 from quorate_cli.output import console
 from quorate_client import LocalError, Profile, QuorateError
 from quorate_common.process import replace_process
@@ -106,13 +107,15 @@ def node_restart(  # noqa: PLR0913 - one argument per option
             "--timeout", metavar="SECONDS", min=1, help="How long to wait until each is ready."
         ),
     ] = int(READY_TIMEOUT_S),
+    yes: prompts.YesOption = False,
     as_json: JsonOption = False,
 ) -> None:
     """Restart nodes of `quorate up` or `start` gracefully, one at a time.
 
     Each node finishes its calls, starts with the version that is installed now, and must be ready
     before the next one stops. A node that is down is started. Exits with 4 if a node does not
-    become ready, and leaves the later ones alone.
+    become ready, and leaves the later ones alone. It asks first if a restart would take the
+    majority away because another node is down.
 
     Example: quorate node restart n1
 
@@ -128,6 +131,7 @@ def node_restart(  # noqa: PLR0913 - one argument per option
 
     nodes: list[RestartedNode] = []
     for name in names:
+        confirm_lost_majority(profile, [name], yes=yes)
         node = restart_node(directory, profile, name, timeout)
         nodes.append(node)
         if not as_json:
