@@ -277,7 +277,7 @@ def test_a_corrected_address_gets_a_new_code(folder, client, server, election):
         desk.post("/mail/write", data=about | {"do": "send", "sure": "yes"})
         await_page(desk, about, "The invitations are sent")
         old = CodeList(folder / "letters.csv")["Flo"].code
-        corrected = {"name": "Flo", "email": "flo@example.org", "replace-code": "yes"}
+        corrected = {"name": "Flo", "email": "flo@example.org"}
         desk.post("/voter/save", data=flo | corrected)
         eventually(lambda: server.to("flo@example.org"), "the new code is sent")
         new = CodeList(folder / "letters.csv")["Flo"].code

@@ -38,7 +38,7 @@ def test_a_new_surname_is_refused_while_she_could_vote(client, tmp_path, group):
         file = MemberList(lines.encode(), Path("members.csv"))
         return preview_import(client, codes, file, ImportChoices(group=group))
 
-    apply_import(client, codes, preview("Alder"), new_people=True)
+    apply_import(client, codes, preview("Alder").with_choices(new_people=True))
     too_early = preview("Zeller")
     assert not too_early.plan.half_matches
     if group in ELECTIONS:
@@ -67,7 +67,7 @@ def test_a_whole_list_also_lacks_those_who_were_removed_during_the_vote(client, 
     def remove(name):
         RollUpdater(client, codes).remove([client.get_voter(name + kind)])
 
-    apply_import(client, codes, preview("Early", "Rob", "Ann", "Cy"), new_people=True)
+    apply_import(client, codes, preview("Early", "Rob", "Ann", "Cy").with_choices(new_people=True))
     remove("Early")
     if kind in ELECTIONS:
         announce_file(client, write_election(tmp_path, group, *ELECTIONS[kind], group))
@@ -77,5 +77,5 @@ def test_a_whole_list_also_lacks_those_who_were_removed_during_the_vote(client, 
     remove("Rob")
     replaced = preview("Zoe", "Ann", "Cy")
     assert [each.login_id for each in replaced.plan.missing] == [f"Rob{kind}"]
-    with pytest.raises(LocalError, match="adding a removed one again"):
+    with pytest.raises(LocalError, match="for a removed one, first add them again"):
         apply_import(client, codes, replaced)

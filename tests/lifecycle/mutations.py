@@ -130,7 +130,7 @@ MUTATIONS = {
         )
     ],
     "new-surname-votes-twice": [
-        _edit("quorate_office.roll", "if new_people is None and plan.needs_answer:", "if False:")
+        _edit("quorate_office.roll", "return Questions(", "return Questions() or Questions(")
     ],
     "new-code-leaves-link-working": [
         _edit(

@@ -51,7 +51,6 @@ REASONS = {
     "exists": Reason("already a member; another", desk="already a member. Another"),
     "namesake": Reason("may be the same person", desk="Is this really another person"),
     "no address": Reason("is not an e-mail address"),
-    "code exposed": Reason("former address of .* still work", desk="old address still works"),
     "changes a vote": Reason("may gain or lose the right to vote"),
     "takes part": Reason("can vote in budget"),
     "frozen": Reason("roll is frozen for a sealed election", desk="member list is frozen"),
@@ -87,7 +86,7 @@ REASONS = {
     ),
     "guest is member": Reason("is a member, so"),
 }
-STANDING = {"code exposed", "frozen", "withholds", "may withhold", "unmasks"}
+STANDING = {"frozen", "withholds", "may withhold", "unmasks"}
 """The desk's pages say these for as long as they may matter, and so also beside other actions."""
 MEMBERS = (
     ("Ada Aalto", "members", 1),
@@ -208,8 +207,9 @@ def members(scene):
     election = scene.announce("budget", "plain")
     invite(scene.world, CHOOSE, election)
     moved = _changed(bert, email="bert@elsewhere.test")
-    scene.does(officer.edit, bert, moved, replace_code=False, reasons=["code exposed"])
+    scene.does(officer.edit, bert, moved, replace_code=True)
     correct(scene.world, bert, moved)
+    scene.world.issue_code(bert)
     young = _changed(cleo, group="youth")
     scene.does(officer.edit, cleo, young, replace_code=False, reasons=["changes a vote"])
     cleo.group = young.group

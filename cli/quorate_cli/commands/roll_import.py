@@ -2,7 +2,6 @@
 
 from collections.abc import Generator
 from contextlib import contextmanager
-from dataclasses import replace
 from pathlib import Path
 from typing import Annotated
 
@@ -11,12 +10,14 @@ import typer
 from quorate_cli.commands.roll_member import codes_here
 from quorate_cli.options import prompts
 from quorate_cli.options.common import Settings, check_name, file_name, with_settings
+from quorate_cli.options.import_questions import Interview, parse_people
 from quorate_cli.output import console
 from quorate_cli.output import roll as output
 from quorate_cli.output.outcomes import CommandInterrupted, Rejected, outcome_message
 from quorate_cli.output.progress import count_progress
 from quorate_cli.output.roll import counted
 from quorate_client import (
+    Client,
     LocalError,
     NotDone,
     PutRollBatchOutcome,
@@ -27,23 +28,19 @@ from quorate_client import (
 from quorate_client.files.io import read_file_or_pipe
 from quorate_counting import memory_limits
 from quorate_counting.display import quoted
-from quorate_counting.formats.model import listing
 from quorate_counting.shares import WeightUnit
 from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_import import ListOptions
 from quorate_office.roll.csv_table import MAX_BYTES
+from quorate_office.roll.electorates.upkeep import Renewals
 from quorate_office.roll.eligibility import Filter
-from quorate_office.roll.importing import (
-    ImportChoices,
-    MemberList,
-    Preview,
-    apply_import,
-    preview_import,
-    unused_settings,
-)
+from quorate_office.roll.import_choices import UNANSWERED
+from quorate_office.roll.importing import ImportChoices, MemberList, Preview, apply_import
 from quorate_office.roll.shares.reading import parse_unit
 from quorate_office.roll.shares.units import settled_unit
+
+_ANSWERS = "Answers for scripts"
 
 CodesOption = Annotated[
     Path | None,
@@ -128,7 +125,18 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
         ),
     ] = None,
     reuse: Annotated[
-        bool, typer.Option("--reuse", help="Add the --map and --where of the last such import.")
+        bool,
+        typer.Option(
+            "--reuse/--no-reuse", help="Add the --map and --where of the last such import."
+        ),
+    ] = True,
+    keep_former: Annotated[
+        bool,
+        typer.Option(
+            "--keep-former",
+            rich_help_panel=_ANSWERS,
+            help="Give a vote to members of whom the list says that they have left or died.",
+        ),
     ] = False,
     sheet: Annotated[
         str,
@@ -200,8 +208,14 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
         bool, typer.Option("--remove-absent", help="Remove voters who are not in the file.")
     ] = False,
     remove_left_out: Annotated[
-        bool, typer.Option("--remove-left-out", help="Remove voters whom --where leaves out.")
-    ] = False,
+        bool | None,
+        typer.Option(
+            "--remove-left-out/--keep-left-out",
+            rich_help_panel=_ANSWERS,
+            help="Remove the voters whom --where leaves out, or let them go on voting.",
+            show_default=False,
+        ),
+    ] = None,
     undo_corrections: Annotated[
         bool,
         typer.Option("--undo-corrections", help="Let the file undo what was corrected by hand."),
@@ -211,16 +225,32 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
         typer.Option("--allow-mass-removal", help="Allow removing more than half of the roll."),
     ] = False,
     yes: Annotated[
-        bool,
-        typer.Option(
-            "--yes", help="Do not ask. During an election, a line that half matches is refused."
-        ),
+        bool, typer.Option("--yes", help="Do not ask. A list that needs an answer is refused.")
     ] = False,
+    people: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--person",
+            metavar="LINE=LOGIN-ID",
+            rich_help_panel=_ANSWERS,
+            help="Say which member a doubtful line is, or LINE=new for another person. Repeatable.",
+        ),
+    ] = None,
     new_people: Annotated[
         bool,
         typer.Option(
             "--new-people",
-            help="During an election or a meeting: confirm that every new name is a new person.",
+            rich_help_panel=_ANSWERS,
+            help="Confirm that every new name is a new person.",
+        ),
+    ] = False,
+    same_names: Annotated[
+        bool,
+        typer.Option(
+            "--same-names",
+            rich_help_panel=_ANSWERS,
+            help="Confirm that a name which only one member has is that member, as after a "
+            "renumbering.",
         ),
     ] = False,
     replace_missing: Annotated[
@@ -234,11 +264,12 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
     replace_exposed: Annotated[
         bool,
         typer.Option(
-            "--replace-readdressed-codes",
+            "--replace-readdressed-codes/--keep-codes",
             rich_help_panel="Options for new codes",
-            help="Give new codes to voters whose address changes. Earlier links stop working.",
+            help="Give new codes to voters whose address changes, or let links to the former "
+            "address go on working.",
         ),
-    ] = False,
+    ] = True,
 ) -> None:
     """Add and update voters from a member list.
 
@@ -248,15 +279,15 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
     A table shows how the values of columns such as a status were read. Only --where leaves anybody
     out. Addresses go into the codes file, never to a node.
     The key is a .pub file, for voters who have their own keys; all others get codes. Voters are
-    recognised by name, member number and address, and keep their codes. A changed name needs the
-    same member number, and either the same address or a similar spelling. During an election or a
-    meeting, a line that agrees with a voter only in part needs your answer. If the file
-    has errors, they are listed by line and nothing changes. Safe to repeat: after an interruption
-    it continues where it stopped.
+    recognised by name, member number and address, and keep their codes unless the address changes.
+    You are asked about lines that agree with a voter only in part, about members who have left or
+    died, and about voters whom --where leaves out. Without a terminal, such a list is refused with
+    the options that answer. If the file has errors, they are listed by line and nothing changes.
+    Safe to repeat: after an interruption it continues where it stopped.
 
     Example: quorate roll import members.csv --codes letters.csv --dry-run
     """
-    if codes is None and (replace_missing or replace_exposed):
+    if codes is None and replace_missing:
         raise typer.BadParameter("give --codes FILE.csv to save the new codes")
     options = ListOptions(
         encoding=encoding,
@@ -272,50 +303,61 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
     choices = ImportChoices(
         group=group,
         only_new=only_new,
+        reuse=reuse,
+        keep_former=keep_former,
+        answers=parse_people(people or ()),
+        new_people=new_people,
         remove_absent=remove_absent,
         remove_left_out=remove_left_out,
         allow_mass_removal=allow_mass_removal,
         undo_corrections=undo_corrections,
+        keep_codes=not replace_exposed,
+        replace_missing_codes=replace_missing,
     )
     code_list = None if codes is None else CodeList(codes)
     may_ask = prompts.in_terminal() and not yes
     _require_codes_for_shares(codes)
     source = MemberList(read_file_or_pipe(file, MAX_BYTES), file, options)
-    source = _with_last_settings(source, code_list, reuse=reuse, may_ask=may_ask)
     # The lock keeps the preview true until it is applied. A dry run needs none.
     with settings.client() as client, RollUpdater(client, None if dry_run else code_list).locked():
-        preview = preview_import(client, code_list, source, choices)
+        interview = Interview(client, code_list, source, choices, same_names=same_names)
+        output.print_reused(interview.preview.reused)
         if may_ask or not settings.json:
-            output.print_readings(preview)
-        if _agrees_to_removal(preview, may_ask=may_ask and not dry_run):
-            choices = replace(choices, remove_left_out=True)
-            preview = preview_import(client, code_list, source, choices)
+            output.print_readings(interview.preview)
+        if may_ask and not dry_run:
+            interview.ask()
+        preview = interview.preview
         output.print_findings(preview.plan)
         if preview.refusal:
             raise preview.refusal
-        recoded = preview.recoded(replace_missing=replace_missing, replace_exposed=replace_exposed)
-        output.print_warnings(preview, recoded)
+        output.print_warnings(preview)
+        if may_ask and not dry_run and preview.questions.maybe_known:
+            prompts.confirm("Are they all new people?", yes=False)
+            preview = preview.with_choices(new_people=True)
+        questions = list(preview.questions.describe())
+        if questions and (dry_run or not settings.json):  # an error has only one line
+            console.print_note(*questions)
+            if not dry_run:
+                raise LocalError(UNANSWERED)
         applied = None
         if not dry_run:
-            if preview.risks_second_ballot and may_ask and not new_people:
-                _confirm_new_people(preview)
-                new_people = True
-            _note_new_addresses(preview, codes)
-            signed_changes = preview.count - preview.plan.corrections
-            progress_bar = count_progress("changes", signed_changes, shown=not settings.json)
-            with _resume_hint(), progress_bar as progress:
-                imported = apply_import(
-                    client,
-                    code_list,
-                    preview,
-                    recoded,
-                    new_people=new_people or None,  # None: nobody has said no
-                    progress=progress,
-                )
-            output.print_afterwards(imported, recoded)
-            applied = require_applied(imported.changes, preview.plan.corrections)
-            applied += require_applied(imported.new_codes)
-    output.print_import(preview, recoded, applied, codes, as_json=settings.json)
+            applied = _apply(client, code_list, preview, shows_progress=not settings.json)
+    output.print_import(preview, applied, codes, as_json=settings.json)
+
+
+def _apply(
+    client: Client, codes: CodeList | None, preview: Preview, *, shows_progress: bool
+) -> int:
+    """Import a list, and return the number of signed changes. Raises unless all is done."""
+    signed_changes = preview.count - preview.plan.corrections
+    progress_bar = count_progress("changes", signed_changes, shown=shows_progress)
+    with _resume_hint(), progress_bar as progress:
+        imported = apply_import(client, codes, preview, progress=progress)
+    output.print_afterwards(imported, preview.recoded)
+    applied = require_applied(imported.changes, preview.plan.corrections)
+    applied += require_applied(imported.new_codes)
+    Renewals(imported.renewed).require_replaced()
+    return applied
 
 
 def _require_codes_for_shares(codes: Path | None) -> None:
@@ -325,46 +367,6 @@ def _require_codes_for_shares(codes: Path | None) -> None:
     code_list = codes_here()
     if code_list is not None and settled_unit(code_list):
         raise typer.BadParameter(f"the members have shares; give --codes {code_list.path}")
-
-
-def _with_last_settings(
-    source: MemberList, codes: CodeList | None, *, reuse: bool, may_ask: bool
-) -> MemberList:
-    """Offer the last import's columns and filters. They are never used without consent."""
-    last = unused_settings(codes, source)
-    if last.missing:
-        console.print_note(
-            f"warning: the last import used {listing(last.missing)}, not in this file"
-        )
-    flags = output.as_flags(last)
-    if not flags:
-        return source
-    if reuse or (may_ask and prompts.agrees(f"The last import had {flags}. Use that again?")):
-        console.print_note(f"as in the last import: {flags}")
-        return source._replace(options=last.added_to(source.options))
-    console.print_note(f"warning: not used: the last import's {flags}; add --reuse to use that")
-    return source
-
-
-def _agrees_to_removal(preview: Preview, *, may_ask: bool) -> bool:
-    """Warn of the voters whom a filter leaves out, and offer to remove them."""
-    if not preview.left_on_roll or preview.refusal:
-        return False
-    console.print_note(output.left_out_warning(preview.left_on_roll))
-    return may_ask and prompts.agrees("Remove them?")
-
-
-def _confirm_new_people(preview: Preview) -> None:
-    """Ask the officer about the lines that could give a second ballot. A no ends the command."""
-    has_assumed_matches = any(match.is_assumed for match in preview.plan.half_matches)
-    question = "Is all of that right?" if has_assumed_matches else "Are they all new people?"
-    prompts.confirm(question, yes=False)
-
-
-def _note_new_addresses(preview: Preview, codes: Path | None) -> None:
-    if preview.plan.readdressed:
-        voters = counted(len(preview.plan.readdressed), "voter")
-        console.print_note(f"note: {codes}: the e-mail address of {voters} changes")
 
 
 def require_applied(result: RollChanged, corrections: int = 0) -> int:

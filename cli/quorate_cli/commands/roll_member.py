@@ -15,7 +15,6 @@ from quorate_cli.output.codes import print_renewals, warn_of_kept_ballots
 from quorate_cli.output.outcomes import Rejected, outcome_message
 from quorate_cli.output.roll import (
     describe_weight,
-    exposed_codes_warning,
     group_change_warning,
     latecomers_warning,
     part_note,
@@ -135,14 +134,14 @@ def edit(  # noqa: PLR0913 - a member has that many properties
     weight: ShareOption = None,
     language: LanguageOption = None,
     keep_codes: Annotated[
-        bool, typer.Option("--keep-codes", help="Replace no code because of a new address.")
+        bool, typer.Option("--keep-codes", help="Let links to the former address go on working.")
     ] = False,
 ) -> None:
     """Change one member. They keep their login id.
 
     For the registrar. An empty address or member number deletes it. While a sealed election has
-    frozen the roll, only the group and the weight cannot change. A new address replaces the
-    member's codes in the elections and meetings under way that have `codes`.
+    frozen the roll, only the group and the weight cannot change. A new address replaces every
+    code of the member that has not voted. If one cannot be replaced, the exit status is 3.
 
     Example: quorate roll edit "Ada Lovelace" --name "Ada King" --codes letters.csv
     """
@@ -160,7 +159,7 @@ def edit(  # noqa: PLR0913 - a member has that many properties
         )
     with settings.client() as client, changing_roll(settings):
         code_list = existing_codes(codes)
-        saved = update_member(client, code_list, login, typed, keeps_codes=keep_codes)
+        saved = update_member(client, code_list, login, typed, keep_codes=keep_codes)
         member = saved.member
         if weight:
             _print_part_of_total(client, code_list, member)
@@ -168,10 +167,9 @@ def edit(  # noqa: PLR0913 - a member has that many properties
         if group is not None:
             warn_of_kept_ballots(client, member.login_id)
             _warn_if_late(client, member)
-        if saved.is_code_exposed:
-            console.print_note(exposed_codes_warning([client.get_voter(login)]))
         for election in saved.affected_elections:
             console.print_note(group_change_warning(election))
+    saved.address_renewals.require_replaced()
     console.print_result(
         _as_json(member, weight_unit(code_list), code_list),
         f"saved: {_describe(member, code_list)}",

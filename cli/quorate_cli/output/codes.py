@@ -47,7 +47,7 @@ def _describe(renewal: Renewal) -> str:
         dispute = _command("election", "dispute", names=[election, login])
         return f"warning: {code} has voted, and that ballot stays. If they did not: {dispute}"
     if not election:
-        return f"note: {code} is replaced"
+        return f"note: {code} is replaced; letters and links that have the former one stop working"
     invite = _command("mail", "invite", names=[election])
     return f"note: {code} is replaced; to send the new one: {invite}"
 

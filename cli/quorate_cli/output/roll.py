@@ -53,11 +53,12 @@ def part_note(weight: int, scale: Scale) -> str:
     return f"note: the {describe_weight(weight, scale.unit)} is {part} of all {noun} ({total})"
 
 
-def as_flags(last: Remembered) -> str:
-    """Return remembered columns and filters as options."""
+def print_reused(last: Remembered) -> None:
+    """Print the last import's columns and filters that apply again, as options."""
     flags = [f"--map {quote_word(f'{field}={title}')}" for field, title in last.named.items()]
     flags += [f"--where {quote_word(str(condition))}" for condition in last.filters]
-    return " ".join(flags)
+    if flags:
+        console.print_note(f"as in the last import, unless you add --no-reuse: {' '.join(flags)}")
 
 
 def print_readings(preview: Preview) -> None:
@@ -80,12 +81,13 @@ def print_findings(plan: Plan) -> None:
         console.print_note(str(finding))
 
 
-def print_warnings(preview: Preview, recoded: Sequence[Voter]) -> None:
-    """Print the warnings before an import. `recoded` are the voters who get new codes."""
+def print_warnings(preview: Preview) -> None:
+    """Print the warnings before an import."""
     lines = [group_change_warning(election) for election in preview.open_elections]
     lines += _kept_corrections(preview)
     lines += _second_ballot_warnings(preview)
-    lines += _code_warnings(preview, recoded)
+    if preview.without_code and not preview.choices.replace_missing_codes:
+        lines.append(_missing_codes_warning(preview.without_code))
     for line in lines:
         console.print_note(line)
 
@@ -102,9 +104,12 @@ def _kept_corrections(preview: Preview) -> Iterator[str]:
 
 
 def _second_ballot_warnings(preview: Preview) -> Iterator[str]:
+    """Yield the lines that the officer must compare to say whether new names are new people."""
     plan = preview.plan
+    if not preview.questions.maybe_known:
+        return
     if plan.half_matches:
-        yield "warning: somebody could get a second ballot, or another person's:"
+        yield "warning: somebody could get a second ballot:"
         yield from _truncated(" ", [_describe_half_match(match) for match in plan.half_matches])
     if plan.replacing:
         new = _first_names([entry.display_name for entry in plan.replacing], _MAX_COMPARED)
@@ -113,29 +118,23 @@ def _second_ballot_warnings(preview: Preview) -> Iterator[str]:
             f"warning: the list has new names ({new}) while others are missing ({absent}); "
             "somebody whose name has only changed would get a second ballot"
         )
-    elif preview.near_misses and not plan.half_matches:
+    elif not plan.half_matches:
         yield "warning: somebody whose name was only corrected would get a second ballot"
 
 
-def _code_warnings(preview: Preview, recoded: Sequence[Voter]) -> Iterator[str]:
-    """Warn of the missing and the exposed codes that the import does not replace."""
-    replaced = {voter.name for voter in recoded}
-    if missing := [voter for voter in preview.without_code if voter.name not in replaced]:
-        yield (
-            f"warning: the codes file has no valid code for {_voter_names(missing)}; use the file "
-            "that has their codes, or give them all new ones with --replace-missing-codes"
-        )
-    if exposed := [voter for voter in preview.plan.exposed if voter.name not in replaced]:
-        yield exposed_codes_warning(exposed)
+def _missing_codes_warning(voters: Sequence[Voter]) -> str:
+    return (
+        f"warning: the codes file has no valid code for {_voter_names(voters)}; use the file "
+        "that has their codes, or give them all new ones with --replace-missing-codes"
+    )
 
 
 def _describe_half_match(match: HalfMatch) -> str:
     entry = match.entry
     person = match.person
-    verdict = "is taken for" if match.is_assumed else "is taken for a new person, but may be"
     noun = "the voter" if person.voter else "the removed voter"
     name = quoted(entry.display_name)
-    return f"line {entry.line}: {name} {verdict} {noun} {quoted(person.login_id)}"
+    return f"line {entry.line}: {name} may be {noun} {quoted(person.login_id)}"
 
 
 def print_afterwards(imported: Imported, recoded: Sequence[Voter]) -> None:
@@ -152,20 +151,17 @@ def print_afterwards(imported: Imported, recoded: Sequence[Voter]) -> None:
         console.print_note(latecomers_warning(late))
 
 
-def print_import(
-    preview: Preview, voters: Sequence[Voter], done: int | None, codes: object, *, as_json: bool
-) -> None:
+def print_import(preview: Preview, done: int | None, codes: object, *, as_json: bool) -> None:
     """Print the result of an import. A dry run also lists each change.
 
     Args:
         preview: the changes.
-        voters: the voters who get new codes.
         done: the number of changes of the signed roll, or None for a dry run.
         codes: the path of the codes file.
         as_json: whether to print JSON instead of text.
     """
     plan = preview.plan
-    recoded = sorted(voter.name for voter in voters)
+    recoded = sorted(voter.name for voter in preview.recoded)
     lines = list(_change_lines(preview)) if done is None else []
     if recoded:
         names = _first_names(recoded, MAX_LISTED)
@@ -318,22 +314,6 @@ def latecomers_warning(late: Latecomers) -> str:
     return (
         f"warning: {listing(late.logins)} cannot vote in {quoted(late.election.name)}: its roll "
         "was frozen before they were added"
-    )
-
-
-def left_out_warning(voters: Sequence[Voter]) -> str:
-    """Name the voters who no longer pass the filters."""
-    return (
-        f"warning: --where leaves out voters who are on the roll: {_voter_names(voters)}; they can "
-        "still vote, unless you add --remove-left-out"
-    )
-
-
-def exposed_codes_warning(voters: Sequence[Voter]) -> str:
-    """Warn that a new address does not end the links that went to the former one."""
-    return (
-        f"warning: links sent to the former address of {_voter_names(voters)} still work; replace "
-        "each code with `quorate code reissue`, and send it with `quorate mail resend`"
     )
 
 

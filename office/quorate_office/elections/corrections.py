@@ -219,7 +219,7 @@ def replace_code(  # noqa: PLR0913 - the officer's choices
             among=running if replaces_all else own_parts,
         ) as renewals:
             if email is not None and email.strip() != old_email:
-                members.edit_member(client, codes, login, email=email)
+                members.save_changes(client, codes, login, {"email": email})
 
     # `renewals` is filtered in place, because it has attributes beside its items.
     renewals[:] = [renewal for renewal in renewals if renewal.login == login]

@@ -62,8 +62,6 @@ class SavedMember:
     """A member after a change, and the consequences that the officer should hear of."""
 
     member: Member
-    is_code_exposed: bool = False
-    """Whether their lasting code still works, though it was sent to a former address."""
     affected_elections: Sequence[str] = ()
     """The open elections in which their new group gives or takes a vote."""
     address_renewals: Renewals = field(default_factory=Renewals)
@@ -127,13 +125,12 @@ def update_member(  # noqa: PLR0913 - the officer's answers
     login: str,
     typed: MemberInput,
     *,
-    keeps_codes: bool = False,
-    lasting_too: bool = False,
+    keep_codes: bool = False,
     editor: Editor = _NO_LOG,
 ) -> SavedMember:
     """Change a member. Raises MemberError, RollRefused and NotFound.
 
-    `keeps_codes` and `lasting_too` say which codes a new address replaces: see `correct_member`.
+    A new address replaces the member's codes, unless the officer chooses to `keep_codes`.
     """
     members.check_account(client, codes, login, typed.account or "")
     weight = None
@@ -148,8 +145,7 @@ def update_member(  # noqa: PLR0913 - the officer's answers
             client,
             codes,
             login,
-            keeps_codes=keeps_codes,
-            lasting_too=lasting_too,
+            keep_codes=keep_codes,
             display_name=typed.name,
             email=typed.email,
             member_number=typed.member_number,
@@ -160,7 +156,6 @@ def update_member(  # noqa: PLR0913 - the officer's answers
         account_renewals = _change_account(client, codes, edited.member, typed.account, editor)
     return SavedMember(
         member=edited.member,
-        is_code_exposed=edited.is_code_exposed,
         affected_elections=edited.elections,
         address_renewals=edited.renewed,
         account_renewals=account_renewals,

@@ -14,6 +14,7 @@ Terms:
 and `first_line` notices if there is none. `eligibility` filters the rows, `csv_import` turns them
 into `entries`, `entry_checks` reports `findings`, and `list_readings` the columns' values.
 `matching` recognises those who are on the roll, and `plan` lists the differences.
+`import_choices` has the officer's choices, and the questions that they must answer.
 `apply` signs and submits the changes, and `intents` finishes those that were interrupted.
 
 `credentials` is the code list, which `stored_codes` keeps in the store and in its `codes_file`.

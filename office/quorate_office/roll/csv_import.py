@@ -49,11 +49,12 @@ from quorate_office.roll.columns import (
     used_places,
 )
 from quorate_office.roll.csv_table import parse_tables
-from quorate_office.roll.eligibility import Filter, apply_filters, find_lapsed
+from quorate_office.roll.eligibility import Filter, apply_filters, find_former, find_lapsed
 from quorate_office.roll.entries import (
     NUMBER_SEPARATOR,
     Entries,
     Entry,
+    FormerMember,
     member_number_key,
     parse_email,
     parse_entry,
@@ -272,6 +273,7 @@ def _find_entries(
         left_out=left_out,
         guessed=layout.guessed,
         reasons=reasons,
+        former=_former_members(layout, passed, options.filters),
     )
     read = ReadList(
         header=unique_header,
@@ -430,6 +432,18 @@ def _check_list(
     today = date.today()  # noqa: DTZ011 - the officer's own day
     status_places = [*layout.unused, *columns.get("group", ())]
     yield from find_lapsed(layout.header, rows, status_places, columns["name"], today)
+
+
+def _former_members(
+    layout: _Layout, rows: Sequence[Row], filters: Sequence[Filter]
+) -> list[FormerMember]:
+    """Return those who have left or died. A filter that lists the wanted values has decided."""
+    header = with_unique_headings(layout.header)
+    read = used_places(layout.columns | layout.account) - set(layout.columns.get("group", ()))
+    decided = _filtered_places(header, [wanted for wanted in filters if not wanted.negated])
+    places = [place for place in range(len(header.cells)) if place not in read | decided]
+    today = date.today()  # noqa: DTZ011 - the officer's own day
+    return find_former(header, rows, places, layout.columns["name"], today)
 
 
 def _find_or_suggest_columns(
@@ -593,7 +607,10 @@ def _column_notes(
     weight_titles = [] if "weight" in columns else list(possible_weights(header, rows, columns))
     weight_titles += [header.cells[place] for place in suggested.get("weight", ())]
     for title in dict.fromkeys(weight_titles):
-        yield note(header.line, _unused_weights_message(header, rows, columns, title))
+        cells = {row.text([header.cells.index(title)]) for row in rows}
+        needs_answer = "weight" not in options.named and len(cells) > 1
+        message = _unused_weights_message(header, rows, columns, title)
+        yield Finding(header.line, message, wrong=needs_answer)
 
 
 def _unused_weights_message(
@@ -607,6 +624,7 @@ def _unused_weights_message(
     if share_places and header.text(share_places) == title:
         unit = ShareColumn(row.text(share_places) for row in rows).fitting_unit()
         text += f" --weight-unit {unit.text or '0.001'}"
+    text += "; for one vote each, add --map weight="
     return Message(text, code="weights-unused", column=title)
 
 

@@ -1,7 +1,7 @@
 """Which rows of a member list are voters: the officer's filters, and signs of lapsed members.
 
 Only a filter leaves anybody out. Who may vote is for the statutes to say, so a lapsed member is
-flagged and imported. For those who have plainly left or died, a form proposes the filter.
+flagged and imported. About those who have plainly left or died, the officer must decide.
 
 A *lapsed* member may have lost their vote, as by unpaid fees. A *former* one has left or died. A
 name such as `<statuses.dead>` in a pattern stands for that entry of the vocabulary.
@@ -23,6 +23,7 @@ from quorate_counting.formats.table import Row, fold, heading_key
 from quorate_counting.formats.text import clean, trim
 from quorate_counting.vocabulary import ExactWords, Headings, Words, position_in
 from quorate_office.roll.columns import find_column
+from quorate_office.roll.entries import FormerMember
 from quorate_office.roll.findings import Finding, note
 
 _FILTER_YES = ExactWords("1|x|<import.yes>")
@@ -207,6 +208,31 @@ def find_lapsed(
             else:
                 option = quote(f"{title}!={cell}")
             yield note(row.line, _lapsed_message(row.text(name), title, cell, option))
+
+
+def find_former(
+    header: Row, rows: Sequence[Row], columns: Sequence[int], name: Sequence[int], today: date
+) -> list[FormerMember]:
+    """Return the rows in which `columns`, or the `name`, say that a member has left or died."""
+    by_line = dict[int, FormerMember]()
+    for place in (*columns, *name):
+        title = header.cells[place]
+        cells = {row.cells[place] for row in rows if place < len(row.cells)}
+        means_left = former_test(title, today, is_name=place in name)
+        departed = {cell for cell in cells if means_left(fold(cell))}
+        if not departed:
+            continue
+        # One short condition covers a column that has nothing but the days of leaving.
+        requires_empty = len(departed) > _MAX_VALUES_SHOWN and cells - departed == {""}
+        for row in rows:
+            cell = row.text([place])
+            if cell in departed and row.line not in by_line:
+                condition = (
+                    Filter(title, "") if requires_empty else Filter(title, cell, negated=True)
+                )
+                member = FormerMember(row.line, row.text(name), title, cell, str(condition))
+                by_line[row.line] = member
+    return sorted(by_line.values())
 
 
 def _lapsed_cells(title: str, cells: Iterable[str], today: date, *, is_name: bool) -> set[str]:

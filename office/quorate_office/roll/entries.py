@@ -65,6 +65,16 @@ class Entry(NamedTuple):
         return self._replace(name=login_id, shown_as="" if login_id == self.name else self.name)
 
 
+class FormerMember(NamedTuple):
+    """A line whose `cell` says that its member has left or died. `condition` would leave it out."""
+
+    line: int
+    name: str
+    column: str
+    cell: str
+    condition: str
+
+
 class Entries(NamedTuple):
     """The voters of a file, in its order, and all that reading it has found."""
 
@@ -80,6 +90,8 @@ class Entries(NamedTuple):
     """The fields whose column neither the officer nor a plain heading has given."""
     reasons: Mapping[int, tuple[str, str]] = MappingProxyType({})
     """For each line of `left_out`, the heading and the cell that a filter refuses."""
+    former: Sequence[FormerMember] = ()
+    """Those who have left or died, unless a filter leaves them out or asks for them."""
 
 
 def parse_entry(

@@ -67,26 +67,14 @@ def check_duplicates(voters: Sequence[Entry], accounts: Mapping[int, str]) -> It
     `accounts` is by line.
     """
     first_by_look = dict[str, Entry]()
-    first_by_caseless_look = dict[str, Entry]()
     accepted_namesakes = set[tuple[str, object]]()
     key_owners = dict[bytes, Entry]()
     for voter in voters:
         if not voter.name:
             continue
-        look = visual_form(voter.name)
-        namesake = first_by_look.setdefault(look, voter)
-        similar = first_by_caseless_look.setdefault(look.casefold(), voter)
+        namesake = first_by_look.setdefault(visual_form(voter.name).casefold(), voter)
         if namesake is not voter:
             yield _check_namesake(voter, namesake, accounts, accepted_namesakes)
-        elif similar is not voter:
-            message = Message(
-                f"{quoted(voter.name)} differs from line {similar.line} only in upper and "
-                "lower case",
-                code="name-differs-in-case",
-                name=voter.name,
-                line=similar.line,
-            )
-            yield note(voter.line, message)
         if scripts := _mixed_scripts(voter.name):
             message = Message(
                 f"{quoted(voter.name)} has letters of {scripts}, which may look alike",
@@ -122,7 +110,7 @@ def _check_namesake(
         value = account
         first_value = first_account
 
-    identity = (visual_form(voter.name), value)
+    identity = (visual_form(voter.name).casefold(), value)
     if value == first_value or identity in accepted:
         message = Message(
             f"{quoted(voter.name)} is already on line {first.line}; if that is one person, delete "

@@ -3,8 +3,9 @@
 They are kept for each set of headings, so a short list of latecomers does not displace those of
 the yearly export.
 
-The values that the officer has *seen* at the desk are saved and replaced together with the filters.
-So a seen value without a filter is one that they chose to import.
+The values that the officer has *seen* are saved and replaced together with the filters. So a seen
+value without a filter is one that they chose to import. The desk shows all values, and the command
+only those of former members.
 """
 
 import hashlib
@@ -21,7 +22,7 @@ from quorate_office.roll.columns import ACCOUNT, find_column
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_import import ListOptions
 from quorate_office.roll.eligibility import Filter
-from quorate_office.roll.entries import Entries
+from quorate_office.roll.entries import Entries, FormerMember
 from quorate_office.roll.inspection import Column, ListOverview, Value
 
 _PERSONAL = ("name", "email", "member number", ACCOUNT)
@@ -41,12 +42,14 @@ class Remembered(NamedTuple):
         filters: the earlier filters that this file has a column for.
         missing: the headings that the earlier import used and this file lacks.
         seen: the values that the officer has seen in the columns that this file has.
+        added: the headings that this file has and the earlier one lacked.
     """
 
     named: dict[str, str]
     filters: list[Filter]
     missing: list[str]
     seen: Seen = MappingProxyType({})
+    added: Sequence[str] = ()
 
     def unseen(self, column: Column) -> list[Value]:
         """Return the values of a column about which the officer has not decided."""
@@ -69,11 +72,26 @@ class Remembered(NamedTuple):
         titles = {column.title for column in overview.columns}
         return {field: _split_heading(heading, titles) for field, heading in self.named.items()}
 
+    def has_chosen(self, member: FormerMember) -> bool:
+        """Return whether the officer has decided about such former members before."""
+        return _former_hash(member) in self.seen.get(member.column, ())
+
     def beyond(self, options: ListOptions) -> "Remembered":
-        """Return the columns and filters about which the options say nothing."""
+        """Return the columns and filters that the options do not repeat or replace.
+
+        Values to leave out add up. Any other filter replaces the earlier ones of its column.
+        """
         named = {field: title for field, title in self.named.items() if field not in options.named}
-        filtered_columns = [condition.column for condition in options.filters]
-        return self._replace(named=named, filters=_except_on(self.filters, filtered_columns))
+        filters = list[Filter]()
+        seen = dict(self.seen)
+        for earlier in self.filters:
+            given = [new for new in options.filters if not _except_on([new], [earlier.column])]
+            adds_up = earlier.negated and all(new.negated for new in given)
+            if given and not adds_up:
+                seen.pop(earlier.column, None)
+            elif all(fold(new.value) != fold(earlier.value) for new in given):
+                filters.append(earlier)
+        return self._replace(named=named, filters=filters, seen=seen)
 
     def added_to(self, options: ListOptions) -> ListOptions:
         """Return the options with these columns and filters."""
@@ -102,7 +120,12 @@ class ImportSettings(NamedTuple):
             field: "+".join(entries.columns.get(field, [heading])) if heading else ""
             for field, heading in options.named.items()
         }
-        return cls(sorted(entries.headings), named, filters)
+        kept = dict[str, set[str]]()
+        for member in entries.former:
+            if member.column not in personal_columns:
+                kept.setdefault(member.column, set()).add(_former_hash(member))
+        seen = {column: sorted(hashes)[:_MAX_SEEN] for column, hashes in kept.items()}
+        return cls(sorted(entries.headings), named, filters, seen)
 
     def save(self, codes: CodeList) -> None:
         """Keep them for the next import."""
@@ -118,6 +141,10 @@ def _hash(value: Value) -> str:
     """Return a value's short hash. It changes when a date in it has passed."""
     text = f"{fold(value.spellings[0])} {value.seems_lapsed} {value.has_left}"
     return hashlib.sha256(text.encode()).hexdigest()[:16]
+
+
+def _former_hash(member: FormerMember) -> str:
+    return _hash(Value([member.cell], rows=1, seems_lapsed=True, has_left=True))
 
 
 def earlier_settings(codes: CodeList) -> list[ImportSettings]:
@@ -159,13 +186,16 @@ def recall(codes: CodeList, overview: ListOverview) -> Remembered:
         guessed = list(overview.fields.get(field, ()))
         if not heading:
             # The officer chose no column. That says nothing of a column that is new since.
+            if field == "weight" and overview.may_have_weights and not guessed:
+                guessed = [column.title for column in overview.columns if column.has_heading]
             if guessed and set(guessed) <= set(last.headings):
                 remembered.named[field] = ""
             continue
         parts = _split_heading(heading, header.cells)
         if guessed and any(find_column(header, part) is None for part in parts):
             continue  # its heading has changed, and is recognised
-        titles = [_present_title(header, part, remembered.missing) for part in parts]
+        missing = [] if field == "language" else remembered.missing  # no vote depends on it
+        titles = [_present_title(header, part, missing) for part in parts]
         is_default = titles == guessed and overview.has_headings
         if all(titles) and not is_default:
             remembered.named[field] = "+".join(titles)
@@ -173,7 +203,9 @@ def recall(codes: CodeList, overview: ListOverview) -> Remembered:
     for condition in last.filters:
         if title := _present_title(header, condition.column, remembered.missing):
             remembered.filters.append(condition._replace(column=title))
-    return remembered._replace(seen=_seen_in(header, last.seen))
+    earlier_header = Row(0, last.headings)
+    added = [title for title in header.cells if find_column(earlier_header, title) is None]
+    return remembered._replace(seen=_seen_in(header, last.seen), added=added)
 
 
 def _seen_in(header: Row, seen: Seen) -> Seen:

@@ -1,6 +1,7 @@
 """Imports a member list: `preview_import` changes nothing, and `apply_import` does what it showed.
 
 Rule 1. `apply_import` enforces every guard. A preview has them as data, to show and to ask about.
+        `import_choices` has the questions.
 Rule 2. Nobody is removed, and no correction by hand is undone, unless the officer chooses that.
 Rule 3. After an interruption, importing the same list again finishes the work with the same codes.
 
@@ -8,12 +9,12 @@ A code is *exposed* if it was sent to an address that the file replaces.
 """
 
 from collections import Counter
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import dataclass, field, replace
 from functools import cache
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from quorate_client import Client, LocalError, NotDone, PutRollBatchOutcome, RollChanged
 from quorate_client.api.roll import MAX_BATCH_CHANGES
@@ -23,6 +24,7 @@ from quorate_common.messages import Message
 from quorate_counting.display import quoted
 from quorate_counting.formats.model import listing
 from quorate_counting.formats.readings import Reading
+from quorate_counting.formats.table import Row
 from quorate_counting.shares import WeightUnit
 from quorate_office.roll import intents
 from quorate_office.roll.accounts import (
@@ -38,6 +40,7 @@ from quorate_office.roll.apply import (
     removed_while_voting,
     voting_groups,
 )
+from quorate_office.roll.columns import find_column
 from quorate_office.roll.corrections import Replaced, end_corrections, replaced_values
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_import import ListOptions, WholeList, read_with_readings
@@ -49,8 +52,11 @@ from quorate_office.roll.electorates.upkeep import (
     replace_lasting,
     replacing_codes,
 )
-from quorate_office.roll.entries import Entry
+from quorate_office.roll.entries import Entry, FormerMember
+from quorate_office.roll.exposed_codes import note_exposed, still_exposed
 from quorate_office.roll.findings import Finding
+from quorate_office.roll.import_choices import ImportChoices as ImportChoices  # noqa: PLC0414
+from quorate_office.roll.import_choices import Questions
 from quorate_office.roll.import_settings import (
     ImportSettings,
     Remembered,
@@ -63,7 +69,7 @@ from quorate_office.roll.latecomers import Latecomers, find_latecomers
 from quorate_office.roll.matching import leaves_address
 from quorate_office.roll.members import changing_accounts
 from quorate_office.roll.plan import Plan, compare, compare_accounts, compare_languages
-from quorate_office.roll.roll_copy import RollCopy
+from quorate_office.roll.roll_copy import RollCopy, in_pages
 from quorate_office.roll.shares import units
 from quorate_office.roll.shares.column import ColumnScale
 from quorate_office.roll.shares.reading import Scale, as_message
@@ -72,7 +78,7 @@ from quorate_office.roll.unfinished_import import import_warnings, mark_import
 from quorate_proto.v1.roll_pb2 import Voter
 
 _PAGE_SIZE = 1000
-_MAX_NAMES_SHOWN = 5
+_NOTHING_REMEMBERED = Remembered({}, [], [])
 
 
 class MemberList(NamedTuple):
@@ -89,29 +95,6 @@ class FilteredLine(NamedTuple):
     name: str
     column: str
     cell: str
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class ImportChoices:
-    """The officer's choices of what to do with a list.
-
-    Attributes:
-        group: the group of new members who have none in the file.
-        only_new: whether a member who is on the roll already is an error.
-        answers: the answers to the plan's doubts, by line: a login id, or "" for another person.
-        remove_absent: remove the members who are not in the file, or whom a filter leaves out.
-        remove_left_out: remove only those whom a filter leaves out.
-        allow_mass_removal: even if that is more than half of the roll.
-        undo_corrections: take the file's values where it lacks a correction made by hand.
-    """
-
-    group: str = ""
-    only_new: bool = False
-    answers: Mapping[int, str] = field(default_factory=dict[int, str])
-    remove_absent: bool = False
-    remove_left_out: bool = False
-    allow_mass_removal: bool = False
-    undo_corrections: bool = False
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -135,6 +118,9 @@ class Preview:
         filtered: the lines that a filter leaves out.
         is_resumed: whether an earlier import was killed, so that this one has work to finish.
         readings: how the values of the file's columns were read.
+        reused: the columns and filters that were added from the last import.
+        lost_columns: the headings that the last import used, if their loss may matter.
+        former: the lines of those who have left or died, about whom nobody has decided.
     """
 
     choices: ImportChoices
@@ -153,6 +139,25 @@ class Preview:
     filtered: Sequence[FilteredLine] = ()
     is_resumed: bool = False
     readings: Sequence[Reading] = ()
+    reused: Remembered = _NOTHING_REMEMBERED
+    lost_columns: Sequence[str] = ()
+    former: Sequence[FormerMember] = ()
+
+    def with_choices(self, **choices: Any) -> "Preview":  # noqa: ANN401 - fields of `ImportChoices`
+        """Return it with further choices. They must be of those that do not change the plan."""
+        return replace(self, choices=replace(self.choices, **choices))
+
+    @property
+    def questions(self) -> Questions:
+        """The questions that its choices leave open."""
+        is_removal_open = self.choices.remove_left_out is None and not self.removed
+        return Questions(
+            lost_columns=self.lost_columns,
+            former=self.former,
+            doubts=self.plan.doubts,
+            left_out=self.plan.left_out if is_removal_open else (),
+            maybe_known=() if self.choices.new_people else self._maybe_voting,
+        )
 
     @property
     def changes_unit(self) -> bool:
@@ -161,21 +166,22 @@ class Preview:
 
     @property
     def risks_second_ballot(self) -> bool:
-        """Whether somebody could vote twice, or in another's place. Ask the officer."""
-        return self.plan.needs_answer or bool(self.near_misses)
+        """Whether a new name may be that of a member who can vote now. Ask the officer."""
+        return bool(self._maybe_voting)
 
     @property
-    def near_misses(self) -> list[Finding]:
-        """New names that are one letter from an absent member's, if the new member could vote.
-
-        They may be relatives, so a script is only warned.
-        """
-        lines = {entry.line for entry in self.plan.maybe_known if entry.group in self.voting}
-        return [
-            finding
-            for finding in self.plan.findings
-            if finding.code == "maybe-renamed" and finding.line in lines
-        ]
+    def _maybe_voting(self) -> list[str]:
+        """The names on such lines, except those of the doubts, which have their own question."""
+        plan = self.plan
+        misspelt = {finding.line for finding in plan.findings if finding.code == "maybe-renamed"}
+        entries = [match.entry for match in plan.half_matches] + plan.replacing
+        for entry in plan.maybe_known:
+            if entry.line in misspelt and entry.group in self.voting:
+                entries.append(entry)
+        names = {entry.line: entry.display_name for entry in entries}
+        for doubt in plan.doubts:
+            names.pop(doubt.entry.line, None)
+        return list(names.values())
 
     @property
     def count(self) -> int:
@@ -195,11 +201,6 @@ class Preview:
         return [voter for voter in self.plan.absent if voter.name not in removed]
 
     @property
-    def left_on_roll(self) -> Sequence[Voter]:
-        """The members whom a filter leaves out, and who can still vote. Ask about them."""
-        return () if self.removed else self.plan.left_out
-
-    @property
     def used_headings(self) -> set[str]:
         """The headings of the columns that are read, or that leave out some line."""
         headings = {line.column for line in self.filtered}
@@ -213,12 +214,13 @@ class Preview:
         has_same_plan = replace(self.plan, exposed=[]) == replace(earlier.plan, exposed=[])
         return has_same_plan and self.voting == earlier.voting and self.shares == earlier.shares
 
-    def recoded(self, *, replace_missing: bool, replace_exposed: bool) -> list[Voter]:
-        """Return the members who get a new code, each once."""
+    @property
+    def recoded(self) -> list[Voter]:
+        """The members who get a new lasting code, each once."""
         voters = list[Voter]()
-        if replace_missing:
+        if self.choices.replace_missing_codes:
             voters += self.without_code
-        if replace_exposed:
+        if not self.choices.keep_codes:
             voters += self.plan.exposed
         return list({voter.name: voter for voter in voters}.values())
 
@@ -228,7 +230,7 @@ class Imported(NamedTuple):
 
     Attributes:
         changes: the signed roll's answer. Corrected names and addresses apply even if it refuses.
-        new_codes: its answer to the replacement of the codes that the officer chose.
+        new_codes: its answer to the replacement of lasting codes.
         latecomers: new and moved members who cannot vote in an election that is under way.
         needs_sync: the nodes are too old to take display names, and codes without a name.
         renewed: what became of the codes of those whose address or account has changed.
@@ -241,17 +243,18 @@ class Imported(NamedTuple):
     renewed: Sequence[Renewal] = ()
 
     def logins_with_new_code(self, recoded: Sequence[Voter]) -> set[str]:
-        """Return the members who must be sent a new code. `recoded` is as for `apply_import`."""
+        """Return the members who must be sent a new code. `recoded` is the preview's."""
         logins = Renewals(self.renewed).logins
         if self.new_codes.done:
             logins.update(voter.name for voter in recoded)
         return logins
 
 
-def unused_settings(codes: CodeList | None, file: MemberList) -> Remembered:
+def _last_settings(codes: CodeList | None, file: MemberList) -> Remembered:
     """Return the columns and filters of the last such import that the file's options lack."""
     earlier = [] if codes is None else earlier_settings(codes)
-    if codes is not None and any(settings.named or settings.filters for settings in earlier):
+    has_settings = any(last.named or last.filters or last.seen for last in earlier)
+    if codes is not None and has_settings:
         content, path, options = file
         with suppress(LocalError):  # the preview explains it
             overview = inspect_member_list(
@@ -262,7 +265,7 @@ def unused_settings(codes: CodeList | None, file: MemberList) -> Remembered:
                 has_headings=options.has_headings,
             )
             return recall(codes, overview).beyond(options)
-    return Remembered({}, [], [])
+    return _NOTHING_REMEMBERED
 
 
 def preview_import(
@@ -270,7 +273,8 @@ def preview_import(
 ) -> Preview:
     """Compare a list with the roll. Raises LocalError if it cannot be read at all."""
     former_shares = share_settings(codes)
-    options = _with_stored_shares(file.options, former_shares)
+    reused = _last_settings(codes, file) if choices.reuse else _NOTHING_REMEMBERED
+    options = _with_stored_shares(reused.added_to(file.options), former_shares)
     member_list, readings, roll = _read_list_and_roll(
         client, codes, file._replace(options=options), former_shares
     )
@@ -285,7 +289,10 @@ def preview_import(
     removed = _chosen_removals(plan, choices)
     plan_with_removals = replace(plan, absent=removed)
     if codes is not None:
-        plan.exposed.extend(_still_exposed(codes, plan_with_removals, roll))
+        handled = {voter.name for voter in (*plan.exposed, *removed)}
+        plan.exposed.extend(
+            voter for voter in still_exposed(codes, roll) if voter.name not in handled
+        )
 
     unit = member_list.shares.scale.unit
     scale = _settle_scale(plan, member_list.shares, former_shares, roll, removed)
@@ -305,7 +312,7 @@ def preview_import(
         open_elections=list(open_elections(client, plan.moved)),
         voting=voting,
         without_code=RollUpdater(client, codes).without_code(plan_with_removals, roll, remove=True),
-        settings=ImportSettings.of(entries, file.options),
+        settings=ImportSettings.of(entries, options),
         replaced=replaced,
         shares=shares,
         former_shares=former_shares,
@@ -316,8 +323,40 @@ def preview_import(
         ],
         is_resumed=bool(import_warnings(codes)),
         readings=readings,
+        reused=reused,
+        lost_columns=_lost_columns(reused, file.options, plan),
+        former=_undecided_former(entries.former, plan, reused, choices),
     )
     return replace(preview, refusal=preview.refusal or _unit_refusal(client, codes, preview))
+
+
+def _lost_columns(reused: Remembered, given: ListOptions, plan: Plan) -> Sequence[str]:
+    """Return the last import's headings that the file lacks, unless that cannot matter."""
+    has_only_latecomers = not plan.known
+    unread = set(reused.added).difference(*plan.columns.values())
+    if has_only_latecomers or not (plan.new or unread):
+        return ()
+    named = [*given.named.values(), *(condition.column for condition in given.filters)]
+    added = Row(0, list(reused.added))
+    if any(find_column(added, title) is not None for title in named if title):
+        return ()  # the options name the column that has taken its place
+    return reused.missing
+
+
+def _undecided_former(
+    former: Sequence[FormerMember], plan: Plan, reused: Remembered, choices: ImportChoices
+) -> list[FormerMember]:
+    """Return those to ask about. The question takes the place of the plan's notes on them."""
+    if choices.keep_former:
+        return []
+    undecided = [member for member in former if not reused.has_chosen(member)]
+    lines = {member.line for member in undecided}
+    plan.findings[:] = [
+        finding
+        for finding in plan.findings
+        if finding.code != "member-lapsed" or finding.line not in lines
+    ]
+    return undecided
 
 
 def _with_stored_shares(options: ListOptions, stored: ShareSettings) -> ListOptions:
@@ -473,13 +512,11 @@ def _unit_refusal(client: Client, codes: CodeList | None, preview: Preview) -> L
     return None
 
 
-def apply_import(  # noqa: PLR0913 - the officer's answers
+def apply_import(
     client: Client,
     codes: CodeList | None,
     preview: Preview,
-    recoded: Sequence[Voter] = (),
     *,
-    new_people: bool | None = None,
     progress: Callable[[int], None] = lambda _: None,
 ) -> Imported:
     """Make the changes of a preview. Raises LocalError, before any change, if a guard refuses.
@@ -487,20 +524,18 @@ def apply_import(  # noqa: PLR0913 - the officer's answers
     Args:
         client: with the registrar's profile.
         codes: the code list that the preview was made with.
-        preview: what the officer has seen.
-        recoded: the members who get a new code; see `Preview.recoded`.
-        new_people: whether the officer confirms that no new name is a corrected one. With None,
-            nobody could be asked, and only a plan that `needs_answer` is refused.
+        preview: what the officer has seen, and has chosen.
         progress: called with the number of changes of the signed roll so far.
     """
     plan = preview.plan
+    recoded = preview.recoded
     updater = RollUpdater(client, codes, progress)
     with updater.locked():
-        _check_confirmed(client, preview, new_people=new_people)
+        _check_answered(client, preview)
         _check_applicable(client, codes, preview)
         if codes is not None:
-            _prepare_store(codes, preview, recoded)
-        with _replacing_election_codes(client, codes, plan) as renewed:
+            _prepare_store(codes, preview)
+        with _replacing_election_codes(client, codes, preview) as renewed:
             changes = updater.apply(replace(plan, absent=list(preview.removed)), remove=True)
         new_codes = RollChanged(PutRollBatchOutcome.DONE, 0)
         if codes is not None:
@@ -524,12 +559,16 @@ def apply_import(  # noqa: PLR0913 - the officer's answers
     )
 
 
-def _prepare_store(codes: CodeList, preview: Preview, recoded: Sequence[Voter]) -> None:
+def _prepare_store(codes: CodeList, preview: Preview) -> None:
     """Store what a repeated import needs to know, before the first change (rule 3)."""
     if preview.count > MAX_BATCH_CHANGES:
         mark_import(codes, is_unfinished=True)
-    preview.settings.save(codes)
-    _note_exposed(codes, preview.plan, recoded)
+    # A file that only lacks the last import's columns must not make the next one forget them.
+    settings = preview.settings
+    if settings.named or settings.filters or not preview.reused.missing:
+        settings.save(codes)
+    if not preview.choices.keep_codes:
+        note_exposed(codes, preview.plan.exposed)
     record_new_accounts(codes, preview.plan.accounts)  # now, while new members are not listed yet
     preview.shares._replace(is_changing=preview.changes_unit).save(codes)
 
@@ -579,14 +618,20 @@ def _settle_unit(client: Client, codes: CodeList, preview: Preview, changes: Rol
 
 
 def _replacing_election_codes(
-    client: Client, codes: CodeList | None, plan: Plan
+    client: Client, codes: CodeList | None, preview: Preview
 ) -> AbstractContextManager[Renewals]:
-    """Replace election codes after new addresses. Lasting ones are the officer's choice."""
+    """Replace the election codes of those who get a new address."""
     if codes is None:
         return nullcontext(Renewals())
-    moved = [
-        entry.name for former, entry in plan.readdressed if leaves_address(former, entry.email)
-    ]
+    if preview.choices.keep_codes:
+        return replacing_codes(client, codes, ())
+    plan = preview.plan
+    addresses = list(plan.readdressed)
+    # A member who returns may still have a code in an election that is under way.
+    new = {entry.name: entry for entry in plan.new if entry.email}
+    for logins in in_pages(new):
+        addresses += [(old.email, new[login]) for login, old in codes.get_all(logins).items()]
+    moved = [entry.name for former, entry in addresses if leaves_address(former, entry.email)]
     return replacing_codes(client, codes, moved)
 
 
@@ -613,20 +658,14 @@ def _refusal(
     return None
 
 
-def _check_confirmed(client: Client, preview: Preview, *, new_people: bool | None) -> None:
-    """Raise the preview's refusal, or LocalError if somebody could get a second ballot."""
-    plan = preview.plan
+def _check_answered(client: Client, preview: Preview) -> None:
+    """Raise the preview's refusal, or LocalError if a question is open."""
     if preview.refusal:
         raise preview.refusal
-    if new_people:
-        return
-    if new_people is None and plan.needs_answer:
-        raise LocalError(_describe_unanswered(plan))
-    has_uncertain_lines = plan.maybe_known or plan.doubts
+    preview.questions.require_none()
+    is_unconfirmed = preview.plan.maybe_known and not preview.choices.new_people
     # A vote that has begun since the preview was not considered in it.
-    has_new_vote = has_uncertain_lines and voting_groups(client) - preview.voting
-    has_declined = new_people is False and preview.risks_second_ballot
-    if has_new_vote or has_declined:
+    if is_unconfirmed and voting_groups(client) - preview.voting:
         problem = "an election is under way; confirm that the new members are new people"
         raise local_error(f"{problem} with --new-people", code="import-unconfirmed")
 
@@ -652,51 +691,6 @@ def _check_applicable(client: Client, codes: CodeList | None, preview: Preview) 
     if codes is not None and (is_outdated or replaced_values(codes) != preview.replaced):
         problem = "a member has been corrected since your list was checked; nothing was done"
         raise local_error(problem, code="import-outdated")
-
-
-def _describe_unanswered(plan: Plan) -> str:
-    """Name the lines that could give somebody a second ballot, and the ways to go on."""
-    half_matches = plan.half_matches
-    entries = [match.entry for match in half_matches] + plan.replacing
-    by_line = {entry.line: entry for entry in entries}
-    names = listing((entry.display_name for entry in by_line.values()), _MAX_NAMES_SHOWN)
-    people = plan.missing + [match.person for match in half_matches]
-
-    ways = "for the same person, first correct the voter with `quorate roll edit`"
-    if not all(person.voter for person in people):
-        ways += " (after adding a removed one again under the former name)"
-    if plan.replacing or not all(match.is_assumed for match in half_matches):
-        ways += "; --new-people confirms that the new names are other people"
-    if any(match.is_assumed for match in half_matches):
-        ways += (
-            "; with --new-people a known name stays that voter, so add a namesake with "
-            "`quorate roll add --namesake`"
-        )
-    return (
-        f"an election or a meeting is unfinished, and somebody could get a second ballot "
-        f"({names}); {ways}; nothing was done"
-    )
-
-
-def _note_exposed(codes: CodeList, plan: Plan, recoded: Sequence[Voter]) -> None:
-    """Store whose codes are to go. Once their addresses have changed, no plan would find them."""
-    name = codes.rows.name
-    chosen = {voter.name for voter in recoded}
-    rows = ((name, voter.name, voter.public_key) for voter in plan.exposed if voter.name in chosen)
-    with codes.saving(), codes.store.transaction() as database:
-        database.execute("DELETE FROM exposed_codes WHERE list = ?", (name,))
-        database.executemany("INSERT INTO exposed_codes VALUES (?, ?, ?)", rows)
-
-
-def _still_exposed(codes: CodeList, plan: Plan, roll: Sequence[Voter]) -> list[Voter]:
-    """Return the further voters who still have a code that the last import was to replace."""
-    sql = "SELECT login, public_key FROM exposed_codes WHERE list = ?"
-    exposed_keys = dict(codes.store.query(sql, (codes.rows.name,)))
-    for voter in (*plan.exposed, *plan.absent):
-        exposed_keys.pop(voter.name, None)
-    if not exposed_keys:
-        return []
-    return [voter for voter in roll if exposed_keys.get(voter.name) == voter.public_key]
 
 
 def _count(items: Sequence[object], noun: str) -> str:

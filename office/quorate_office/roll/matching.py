@@ -8,11 +8,11 @@ Rule 1. A changed name matches by roll number, by member number and address, or 
         a chosen column's account if it is similar. Less is not enough: clubs reuse numbers, user
         names change hands, and families share addresses.
 Rule 2. A value matches only if one line and one person have it, among those still unmatched.
-Rule 3. A line that agrees with somebody only in part is a doubt, which the officer can answer.
-        Unanswered, the name decides, with a warning. Between namesakes it is an error.
+Rule 3. A line that agrees with somebody only in part, or has a variant of the name of a voter whom
+        the list lacks, is a doubt. The officer must answer it.
 Rule 4. A removed voter who returns gets their former login id, and so no second ballot.
-Rule 5. While either of the two could vote, a doubt needs the officer's answer. So does a new line
-        that has somebody's number or account, or their name or a variant of it.
+Rule 5. While either of the two could vote, any other new line needs an answer if it has somebody's
+        number or account, or their name or a variant of it.
 Rule 6. In a whole list, any new name may be any missing person, however they are spelt. Only member
         numbers tell them apart. That needs an answer too.
 """
@@ -67,13 +67,18 @@ class Person(NamedTuple):
         """Whether they were registered with only a key, and so are not on the signed roll."""
         return self.voter is not None and not self.voter.number
 
+    @property
+    def text(self) -> str:
+        """Their name, with the details that tell them from others."""
+        text = _with_details(self.display_name, self)
+        return text if self.voter else f"the removed {text}"
+
 
 class HalfMatch(NamedTuple):
-    """A line that may be `person`. It is taken for them if `is_assumed`, and is new otherwise."""
+    """A line that is taken for a new person, but may be `person`."""
 
     entry: Entry
     person: Person
-    is_assumed: bool = False
 
 
 class Doubt(NamedTuple):
@@ -84,31 +89,20 @@ class Doubt(NamedTuple):
     assumed: Person | None
 
     @property
-    def finding(self) -> Finding:
-        """The warning or error that says what becomes of the line if nobody answers."""
-        name = self.entry.name
-        line = self.entry.line
-        first = self.candidates[0]
-        if self.assumed:
-            return assumed_same(self.entry, self.assumed)
-        if first.voter and name_key(first.display_name) == name_key(name):
-            message = Message(
-                f"{quoted(name)} may or may not be the voter {quoted(first.login_id)}: their "
-                "names, member numbers and addresses agree only in part; if they are one "
-                "person, make them agree with `quorate roll edit`; if not, add this one with "
-                "`quorate roll add --namesake`",
-                code="match-unclear",
-                name=name,
-                other=first.login_id,
-            )
-            return Finding(line, message)
-        others = ", ".join(quoted(person.display_name) for person in self.candidates)
-        return note(
-            line,
-            f"{quoted(name)} agrees in part with {others}, and is taken for "
-            "another person, with a code and a ballot of their own; if only the name has changed, "
-            "keep the earlier voter instead, and correct the name with `quorate roll edit`",
-        )
+    def entry_text(self) -> str:
+        """The line's name, with its details."""
+        return _with_details(self.entry.name, self.entry)
+
+    @property
+    def has_known_name(self) -> bool:
+        """Whether a voter among the candidates has the line's name."""
+        names = {name_key(person.display_name) for person in self.candidates if person.voter}
+        return name_key(self.entry.name) in names
+
+
+def _with_details(name: str, source: Entry | Person) -> str:
+    details = ", ".join(filter(None, (source.member_number, source.email)))
+    return f"{quoted(name)} ({details})" if details else quoted(name)
 
 
 def assumed_same(entry: Entry, person: Person) -> Finding:
@@ -663,9 +657,7 @@ class Matcher:
     def _all_half_matches(self, identified: Sequence[Entry]) -> Iterator[HalfMatch]:
         """Yield the doubts, then the new lines that repeat a detail, then variants of names."""
         for line, doubt in self.unanswered.items():
-            if doubt.assumed:
-                yield HalfMatch(identified[line], doubt.assumed, is_assumed=True)
-            else:
+            if not doubt.assumed:
                 yield from (HalfMatch(identified[line], person) for person in doubt.candidates)
 
         settled = self.found.keys() | self._confirmed_new
@@ -675,14 +667,16 @@ class Matcher:
 
         matched = {person.login_id for person in self.found.values()}
         people = [person for person in self._people if person.group != sample_members.GROUP]
-        # A file of latecomers lacks everybody, so there only the removed are gone.
-        has_only_latecomers = not matched and len(self._entries) != len(self._logins_on_roll)
-        if has_only_latecomers:
+        if self._has_only_latecomers():
             gone = {person.login_id for person in people if not person.voter}
         else:
             gone = {person.login_id for person in people} - matched
         signed = (person for person in people if not person.is_unsigned)
         yield from _variants(new.values(), signed, gone)
+
+    def _has_only_latecomers(self) -> bool:
+        """Return whether the file only adds people. It lacks every voter, yet none is gone."""
+        return not self.found and len(self._entries) != len(self._logins_on_roll)
 
     def _repeating_matched(self, new: AbstractSet[int]) -> Iterator[tuple[int, Person]]:
         """Yield the new lines that may repeat a person who has a line already."""
@@ -733,13 +727,28 @@ class Matcher:
         ]
 
         assumed = self._assume_by_name(voters_by_name)
+        respelt = self._find_respelt(voters)
         for line, traits in self._open_lines.items():
             candidates = list[int]()
             for field, index in indexes:
                 candidates += index.get(_values(traits, (field,)), [])[:MAX_CANDIDATES]
+            entry = self._entries[line]
+            candidates += respelt[entry.line][:MAX_CANDIDATES]
             if candidates:
                 people = [self._people[person] for person in dict.fromkeys(candidates)]
-                yield line, Doubt(self._entries[line], people, assumed.get(line))
+                yield line, Doubt(entry, people, assumed.get(line))
+
+    def _find_respelt(self, voters: Mapping[int, _Traits]) -> defaultdict[int, list[int]]:
+        """Return, by line number, those of these unmatched voters whose name a line may respell."""
+        respelt = defaultdict[int, list[int]](list)
+        if not voters or self._has_only_latecomers():
+            return respelt
+        by_login = {self._people[person].login_id: person for person in voters}
+        entries = (self._entries[line] for line in self._open_lines)
+        people = (self._people[person] for person in by_login.values())
+        for match in _variants(entries, people, gone=frozenset()):
+            respelt[match.entry.line].append(by_login[match.person.login_id])
+        return respelt
 
     def _assume_by_name(self, voters_by_name: _Index) -> dict[int, Person]:
         """Return the voter of each line whose name no other line and no other voter has."""

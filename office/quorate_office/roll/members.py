@@ -23,7 +23,6 @@ from quorate_client import (
 )
 from quorate_common import sample_members
 from quorate_common.messages import Message, message_of
-from quorate_counting.definition import LASTING_CODES
 from quorate_counting.display import quoted
 from quorate_office.roll import intents
 from quorate_office.roll.accounts import (
@@ -39,9 +38,9 @@ from quorate_office.roll.corrections import record_corrections
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.directory import Member as Member  # noqa: PLC0414
-from quorate_office.roll.electorates.announced import open_electorates
 from quorate_office.roll.electorates.upkeep import Renewals, follow_roll, replacing_codes
 from quorate_office.roll.entries import Entry, is_email, text_problem
+from quorate_office.roll.exposed_codes import forget_exposed, note_exposed, still_exposed
 from quorate_office.roll.matching import (
     Matcher,
     Person,
@@ -67,7 +66,7 @@ _WHOLE_WEIGHT_OR_EMPTY = re.compile("([+-]?[0-9]{1,16})?")
 
 
 class Changes(TypedDict, total=False):
-    """The arguments of `edit_member`."""
+    """The values of a member that can be changed. None leaves one as it is."""
 
     display_name: str | None
     email: str | None
@@ -81,13 +80,11 @@ class Edited(NamedTuple):
 
     Attributes:
         member: as they are now.
-        is_code_exposed: their lasting code stays, though it went to an address that is not theirs.
         elections: the open ones in which their new group gives or takes a vote.
         renewed: what became of their codes after a new address.
     """
 
     member: Member
-    is_code_exposed: bool
     elections: list[str]
     renewed: Renewals
 
@@ -276,7 +273,10 @@ def add_entry(client: Client, codes: CodeList, entry: Entry, *, namesake: bool) 
             suspects = [person for person in people if person.voter or not former_self]
             _check_is_another(client, entry, suspects)
         login = former_self.login_id if former_self else directory.unused_login_id(entry.name)
-        _require_done(RollUpdater(client, codes).apply(Plan(new=[entry.with_login_id(login)])))
+        # A member who returns may still have a code in an election that is under way.
+        has_moved = former_self and entry.email and leaves_address(former_self.email, entry.email)
+        with replacing_codes(client, codes, [login] if has_moved else []):
+            _require_done(RollUpdater(client, codes).apply(Plan(new=[entry.with_login_id(login)])))
         follow_roll(client, codes, [login])
     return get_member(client, codes, login)
 
@@ -291,31 +291,60 @@ def edit_member(  # noqa: PLR0913 - a member has that many properties
     member_number: str | None = None,
     group: str | None = None,
     weight: int | None = None,
+    keep_codes: bool = False,
 ) -> Member:
     """Change what is given. An empty address or member number deletes it. Raises NotFound.
 
-    The login id and the code stay the same. While the roll is frozen, only the group and the weight
-    cannot change.
+    The login id stays the same. A new address replaces every unused code of the member, unless you
+    `keep_codes`. If one cannot be replaced, the change is saved, and CodeStillWorks is raised.
+    While the roll is frozen, only the group and the weight cannot change.
     """
-    with intents.changing(client, letters):
+    edited = correct_member(
+        client,
+        letters,
+        login,
+        keep_codes=keep_codes,
+        display_name=display_name,
+        email=email,
+        member_number=member_number,
+        group=group,
+        weight=weight,
+    )
+    edited.renewed.require_replaced()
+    return edited.member
+
+
+def save_changes(client: Client, codes: CodeList, login: str, changes: Changes) -> Member:
+    """Change a member, and leave their codes to the caller. See `correct_member`."""
+    with intents.changing(client, codes):
         voter = client.get_voter(login)
-        before = _member(voter, letters)
-        name = before.display_name if display_name is None else tidy(display_name)
-        email = before.email if email is None else email.strip()
-        number = before.member_number if member_number is None else tidy(member_number)
-        group = before.group if group is None or group == before.group else tidy(group)
-        weight = before.weight if weight is None else weight
-        if weight != before.weight:
-            settled_unit(letters)
-        _check_values(name, email, number, None if group == before.group else group, weight)
-        if group != before.group:
-            _check_no_samples(group, before.group)
-        after = before._replace(
-            display_name=name, email=email, member_number=number, group=group, weight=weight
-        )
-        _check_can_store(letters, after)
-        _save_edit(client, letters, voter, after)
-    return get_member(client, letters, voter.name)
+        _save_edit(client, codes, voter, _checked_edit(codes, voter, changes))
+    return get_member(client, codes, voter.name)
+
+
+def _checked_edit(codes: CodeList, voter: Voter, changes: Changes) -> Member:
+    """Return a member with new values. Raises MemberError and RollRefused."""
+    before = _member(voter, codes)
+    name = changes.get("display_name")
+    name = before.display_name if name is None else tidy(name)
+    email = changes.get("email")
+    email = before.email if email is None else email.strip()
+    number = changes.get("member_number")
+    number = before.member_number if number is None else tidy(number)
+    group = changes.get("group")
+    group = before.group if group is None or group == before.group else tidy(group)
+    weight = changes.get("weight")
+    weight = before.weight if weight is None else weight
+    if weight != before.weight:
+        settled_unit(codes)
+    _check_values(name, email, number, None if group == before.group else group, weight)
+    if group != before.group:
+        _check_no_samples(group, before.group)
+    after = before._replace(
+        display_name=name, email=email, member_number=number, group=group, weight=weight
+    )
+    _check_can_store(codes, after)
+    return after
 
 
 def _check_can_store(codes: CodeList, member: Member) -> None:
@@ -375,39 +404,34 @@ def correct_member(
     codes: CodeList,
     login: str,
     *,
-    keeps_codes: bool = False,
-    lasting_too: bool = False,
+    keep_codes: bool = False,
     **changes: Unpack[Changes],
 ) -> Edited:
-    """Like `edit_member`, and also deal with the codes that went to a former address.
-
-    Unless it `keeps_codes`, a corrected address replaces the member's codes in open electorates.
-    A lasting code that none of them uses is replaced only with `lasting_too`.
-    """
+    """Like `edit_member`, but report what became of each code, and raise nothing about it."""
     with intents.changing(client, codes):
-        before = get_member(client, codes, login)
-        email = changes.get("email")
-        has_moved = email is not None and leaves_address(before.email, email.strip())
-        logins = [before.login_id] if has_moved and not keeps_codes else []
-        electorates = open_electorates(client, codes) if logins else []
-        replaces_lasting = (lasting_too and before.has_code) or any(
-            electorate.kind == LASTING_CODES and any(electorate.entries(logins))
-            for electorate in electorates
-        )
-        with replacing_codes(
-            client, codes, logins, lasting_too=logins if replaces_lasting else (), among=electorates
-        ) as renewals:
-            member = edit_member(client, codes, login, **changes)
-        _keep_only(renewals, member.login_id)
-        if renewals:
-            member = get_member(client, codes, member.login_id)
-    has_same_code = member.key_pairs == before.key_pairs
+        voter = client.get_voter(login)
+        before = _member(voter, codes)
+        after = _checked_edit(codes, voter, changes)
+        has_moved = leaves_address(before.email, after.email) and not keep_codes
+        was_exposed = bool(still_exposed(codes, [voter]))
+        is_newly_exposed = has_moved and before.has_code and not was_exposed
+        is_exposed = is_newly_exposed or (was_exposed and not keep_codes)
+        if is_newly_exposed:
+            note_exposed(codes, [voter])
+        logins = [voter.name] if has_moved else []
+        lasting = [voter.name] if is_exposed else []
+        try:
+            with replacing_codes(client, codes, logins, lasting_too=lasting) as renewals:
+                _save_edit(client, codes, voter, after)
+        except RollRefused:  # the address stays
+            if is_newly_exposed:
+                forget_exposed(codes, logins)
+            raise
+        _keep_only(renewals, voter.name)
+        member = get_member(client, codes, voter.name)
     moved_between = set() if member.group == before.group else {before.group, member.group}
     return Edited(
-        member=member,
-        is_code_exposed=before.has_code and has_moved and has_same_code,
-        elections=list(open_elections(client, moved_between)),
-        renewed=renewals,
+        member=member, elections=list(open_elections(client, moved_between)), renewed=renewals
     )
 
 

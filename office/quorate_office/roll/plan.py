@@ -80,7 +80,7 @@ class Plan:
     exposed: list[Voter] = field(default_factory=list[Voter])
     """Voters whose code may have been sent to an address that the file replaces."""
     doubts: list[Doubt] = field(default_factory=list[Doubt])
-    """Lines that agree with somebody only in part, and about which the officer was not asked."""
+    """Lines that agree with somebody only in part, and that the officer has yet to answer."""
     left_out: list[Voter] = field(default_factory=list[Voter])
     """The `absent` voters whose line is in the file, and does not pass the filters."""
     by_hand: list[Correction] = field(default_factory=list[Correction])
@@ -213,16 +213,16 @@ def compare(  # noqa: PLR0913 - the officer's choices
     replaced = replaced or {}
     matcher = _match(entries, people, replaced, answers, accounts)
     plan.doubts.extend(matcher.unanswered.values())
-    plan.findings.extend(doubt.finding for doubt in plan.doubts)
     identified = with_login_ids(entries.voters, matcher.found, people)
     voters = list(_with_groups(identified, roll, tidy(group)))
+    plan.findings.extend(_unused_answers(voters, answers or {}, plan.doubts))
     _keep_corrections(plan, entries.voters, voters, matcher.found, replaced, undo=undo_corrections)
 
     # 2. Sort the lines into errors, new voters and known ones.
     on_roll = _RollIndex(people, voters)
     for index, entry in enumerate(voters):
         doubt = matcher.unanswered.get(index)
-        if doubt and doubt.finding.wrong:
+        if doubt and doubt.has_known_name and not doubt.assumed:  # it is neither new nor known
             continue
         person = matcher.found.get(index)
         plan.findings.extend(_empty_cells(entries.voters[index], entries.columns, person, group))
@@ -243,19 +243,40 @@ def compare(  # noqa: PLR0913 - the officer's choices
     plan.left_out.extend(_left_out(entries.left_out, plan.absent, people, replaced))
 
     # 4. Find the new names that may be voters already, who would get a second ballot.
-    near_misses = list(find_renamed(plan.new, not_in_file))
+    doubtful_lines = {doubt.entry.line for doubt in plan.doubts}
+    asked_lines = doubtful_lines.union(answers or ())
+    unasked = [entry for entry in plan.new if entry.line not in asked_lines]
+    near_misses = list(find_renamed(unasked, not_in_file))
     plan.findings.extend(near_misses)
     if voting:
         plan.half_matches.extend(matcher.half_matches(voters, voting))
-    unsure_lines = {finding.line for finding in near_misses}
+    unsure_lines = doubtful_lines | {finding.line for finding in near_misses}
     unsure_lines.update(match.entry.line for match in plan.half_matches)
     if plan.new and people:
         unsure_lines |= _add_replacing(plan, people, voting, find_leavers, is_whole=is_whole)
     plan.maybe_known.extend(entry for entry in plan.new if entry.line in unsure_lines)
 
-    plan.findings.extend(_similar_groups(voters, roll))
     plan.findings.sort(key=lambda finding: finding.line)
     return plan
+
+
+def _unused_answers(
+    entries: Sequence[Entry], answers: Mapping[int, str], doubts: Sequence[Doubt]
+) -> Iterator[Finding]:
+    """Report each line that the officer says is a member, and that would be somebody else."""
+    if not answers:
+        return
+    logins = {entry.line: entry.name for entry in entries}
+    doubtful_lines = {doubt.entry.line for doubt in doubts}
+    for line, login in answers.items():
+        if login and login != logins.get(line) and line not in doubtful_lines:
+            message = Message(
+                f"this line cannot be taken for {quoted(login)}; check --person, or first correct "
+                "the member with `quorate roll edit`",
+                code="answer-unused",
+                other=login,
+            )
+            yield Finding(line, message)
 
 
 def _has_only_default_group(entries: Entries, roll: Sequence[Voter]) -> bool:
@@ -479,42 +500,38 @@ def _empty_cells(
 def _with_groups(
     entries: Iterable[Entry], roll: Sequence[Voter], default_group: str
 ) -> Iterator[Entry]:
-    """Yield the entries with default groups, and with groups spelled as on the roll."""
+    """Yield the entries with default groups, and with groups spelled as on the roll.
+
+    A new group that differs from another only in case or a final dot is that group. Its members
+    would otherwise be left out of its elections.
+    """
 
     @cache
     def signed_logins() -> set[str]:  # most files name every group, and never need this
         return {voter.name for voter in roll if voter.number}
 
-    roll_groups = {voter.group for voter in roll}
+    entries = list(entries)
+    roll_groups = sorted({voter.group for voter in roll})
     spellings = {tidy(group): group for group in roll_groups}
     spellings |= {group: group for group in roll_groups}
+    sizes = Counter(entry.group for entry in entries if entry.group)
+    largest_first = [group for group, _ in sizes.most_common()]
+    usual_spellings = dict[str, str]()
+    for group in (*roll_groups, *largest_first, default_group):
+        usual = usual_spellings.setdefault(_group_key(group), group)
+        spellings.setdefault(group, spellings.get(without_leading_zeros(group), usual))
+
     for entry in entries:
         group = entry.group
         if not group and entry.name not in signed_logins():  # a known voter keeps their group
             group = default_group
-        group = spellings.get(group) or spellings.get(without_leading_zeros(group), group)
+        if group:
+            group = spellings[group]
         yield entry if group == entry.group else entry._replace(group=group)
 
 
-def _similar_groups(entries: Sequence[Entry], roll: Sequence[Voter]) -> Iterator[Finding]:
-    """Report new groups that look like a typo for another. Their voters would have no vote."""
-    roll_groups = dict.fromkeys(voter.group for voter in roll)
-    sizes = Counter(entry.group for entry in entries if entry.group)
-    largest_first = [group for group, _ in sizes.most_common()]
-    first_lines = {entry.group: entry.line for entry in reversed(entries)}
-    usual_spellings = dict[str, str]()
-    for group in (*roll_groups, *largest_first):
-        normalized = unicodedata.normalize("NFKC", visual_form(group)).casefold().rstrip(".,;: ")
-        usual = usual_spellings.setdefault(normalized, group)
-        if usual != group and group not in roll_groups:
-            message = Message(
-                f"the groups {quoted(group)} and {quoted(usual)} are nearly the same; an "
-                "election for one does not include the other",
-                code="groups-similar",
-                one=group,
-                other=usual,
-            )
-            yield note(first_lines[group], message)
+def _group_key(group: str) -> str:
+    return unicodedata.normalize("NFKC", visual_form(group)).casefold().rstrip(".,;: ")
 
 
 class _RollIndex:

@@ -136,7 +136,7 @@ class CommandLine:
         options = [
             *_flag("--new-people", are_new),
             *_flag("--remove-absent", remove),
-            *_flag("--replace-readdressed-codes", replace_codes),
+            *_flag("--keep-codes", not self._replaces(replace_codes)),
             *_flag("--map=language=Language", has_languages),
         ]
         unit = UNITS.get(self.world.notation.style)
@@ -157,9 +157,12 @@ class CommandLine:
             CODES,
             f"--name={edited.name}",
             *self._details(edited),
+            *_flag("--keep-codes", not self._replaces(replace_code)),
         )
-        if replace_code:
-            self.new_code(person)
+
+    def _replaces(self, is_wanted):
+        """Return whether a new address is to replace codes. With electorates, it always does."""
+        return is_wanted or self.world.club.has_electorates
 
     def remove(self, person):
         self._run("roll", "remove", self._login(person))

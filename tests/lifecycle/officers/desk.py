@@ -177,9 +177,10 @@ class Desk(CommandLine):
         def is_done():
             return was_killed or self._browser.get("/roll/progress/now").json()["over"]
 
+        keeps_codes = _tick(not self._replaces(replace_codes))
         self._send(
             "/roll/begin",
-            if_asked={"absent": "keep", "new-people": "yes", "replace-code": _tick(replace_codes)},
+            if_asked={"absent": "keep", "new-people": "yes", "keep-codes": keeps_codes},
             submit={"is_done": is_done, "again": again},
         )
         if not was_killed:
@@ -196,13 +197,11 @@ class Desk(CommandLine):
         self._send("/voter/save", self._fields(person), if_asked={"namesake": "yes"})
 
     def edit(self, person, edited, *, replace_code):
-        if person.loses_address(edited) and self.world.club.has_electorates:
-            replace_code = True  # as the command does unasked
+        replaces = self._replaces(replace_code)
         self._open("/voter", name=self._login(person))
-        self._send(
-            "/voter/save", self._fields(edited), if_asked={"replace-code": _tick(replace_code)}
-        )
-        if replace_code:
+        keeps_codes = {"keep-codes": _tick(not replaces)}
+        self._send("/voter/save", self._fields(edited), if_asked=keeps_codes)
+        if replaces and person.loses_address(edited):
             self._await_mail(self.world.club.occasions)
 
     def remove(self, person):

@@ -135,22 +135,23 @@ def test_a_name_that_may_be_a_correction_is_confirmed_during_an_election(
     first = look(b"Name\nAnn Lee\nBob Ray\n")
     assert re.search('href="/roll" aria-current', first.text)
     apply(desk, first)
-    assert "new-people" not in look(b"Name\nAnne Lee\nBob Ray\n").text
+    assert "new-people" not in look(b"Name\nZoe Lee\nBob Ray\n").text
     lunch = Election(name="lunch", groups=["members"], state=ElectionState.ELECTION_STATE_OPEN)
     monkeypatch.setattr(
         "support.fakes.fake_admin_cluster._Threaded.list_elections", lambda *_, **__: [lunch]
     )
-    reworded = look(b"Name\nMrs Lee\nMr Ray\n")
+    reworded = look(b"Name\nZoe Young\nYan Xu\n")
     assert desk.post("/roll/begin", data=form(reworded, "/roll/begin")).status_code == 422
-    plan = look(b"Name\nAnne Lee\nBob Ray\n")
-    assert "New:</strong> Anne Lee</p>" in text(plan)
+    assert "Is this the same person?" in look(b"Name\nAnne Lee\nBob Ray\n").text
+    plan = look(b"Name\nZoe Lee\nBob Ray\n")
+    assert "New:</strong> Zoe Lee</p>" in text(plan)
     assert re.search('Missing:</strong> <a href="/voter[^>]+>Ann Lee</a></p>', text(plan))
     filled = form(plan, "/roll/begin")
     assert desk.post("/roll/begin", data=filled).status_code == 422
-    assert "Anne Lee" not in cluster.voters
+    assert "Zoe Lee" not in cluster.voters
     desk.post("/roll/begin", data=filled | {"new-people": "yes"})
     eventually(lambda: desk.get("/roll/progress/now").json()["over"], "the import has ended")
-    assert "Anne Lee" in cluster.voters
+    assert "Zoe Lee" in cluster.voters
 
 
 def test_desk_warns_of_guessed_columns_and_does_not_propose_a_supervisors_address(desk):
@@ -192,13 +193,13 @@ def test_an_import_offers_new_codes_for_those_that_are_lost(desk, tmp_path):
 
 
 @pytest.mark.long
-def test_a_corrected_address_replaces_the_code_unless_that_is_unticked(desk, tmp_path):
+def test_a_corrected_address_replaces_the_code_unless_it_is_kept(desk, tmp_path):
     def code():
         return CodeList(tmp_path / "letters.csv")["Di"].code
 
     apply(desk, preview(desk, "14,Di,a@example.org"))
     first, filled = code(), form(desk.get("/voter?name=Di"), "/voter/save")
-    desk.post("/voter/save", data=filled | {"email": "b@example.org", "replace-code": []})
+    desk.post("/voter/save", data=filled | {"email": "b@example.org", "keep-codes": "yes"})
     assert code() == first
     desk.post("/voter/save", data=filled | {"email": "c@example.org"})
     second = code()
@@ -234,7 +235,7 @@ def test_next_years_import_has_the_same_choices_and_asks_who_drops_out(
     apply(desk, desk.post("/roll/look", data=chosen))
     plan = upload(desk, "Who,Paid\nAl,yes\nBo,no\nCy,no\n")
     assert re.search(r"Bo \(Paid: no\).*not in this list: Bo<", text(plan))
-    assert "absent" not in form(plan, "/roll/begin")
+    assert desk.post("/roll/begin", data=form(plan, "/roll/begin")).status_code == 422
     apply(desk, plan, absent=answer)
     assert cluster.voters.keys() == logins
     assert "lacks columns that your last import used" in upload(desk, "Who,Fee\nAl,1\n").text
@@ -247,6 +248,12 @@ def test_former_members_are_named_and_left_out_until_their_box_is_ticked(desk):
     chosen = form(desk.get("/roll/columns"), "/roll/look")
     assert chosen["keep"] == ["1.0"]
     assert "Import 3 m" in desk.post("/roll/look", data=chosen | {"keep": ["1.0", "1.2"]}).text
+
+
+def test_list_that_comes_with_typed_headings_is_asked_about_former_members(desk):
+    listed = "Name,Status\nAl,Active\nBo,Deceased\n"
+    columns = desk.post("/roll/look", files={"file": ("members.csv", listed)})
+    assert "Import 1 member<" in accept(desk, columns).text
 
 
 def test_columns_that_may_decide_a_vote_are_not_skipped_in_silence(desk):

@@ -26,6 +26,7 @@ from quorate_client import (
 from quorate_common.data_format import DataFormat
 from quorate_common.messages import Message, message_of
 from quorate_counting.definition import ELECTION_CODES
+from quorate_counting.display import quoted
 from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.electorates.announced import Electorate, Replaced, open_electorates
@@ -62,6 +63,13 @@ class Renewal(NamedTuple):
     problem: str = ""
 
 
+class CodeStillWorks(QuorateError):  # noqa: N818 - an outcome's name
+    """A change is saved, but a code that somebody else may have could not be replaced."""
+
+    exit_code = 3
+    code = "rejected"
+
+
 class Renewals(list[Renewal]):
     """The outcomes of replacing codes.
 
@@ -79,6 +87,16 @@ class Renewals(list[Renewal]):
         self.error = self.error or other.error
         if self.lasting.outcome == PutRollBatchOutcome.DONE:
             self.lasting = other.lasting
+
+    def require_replaced(self) -> None:
+        """Raise CodeStillWorks for the first code that could not be replaced."""
+        for renewal in self:
+            if renewal.outcome is None:
+                code = f"code for {quoted(renewal.name)}" if renewal.name else "lasting code"
+                raise CodeStillWorks(
+                    f"the change is saved, but the former {code} of {renewal.login} still works: "
+                    f"{renewal.problem}"
+                )
 
     def names(self, outcome: Replaced) -> list[str]:
         """Return the elections and meetings in which replacing a code had this outcome."""

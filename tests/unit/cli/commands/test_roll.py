@@ -66,7 +66,7 @@ def test_addresses_reach_the_code_list_and_no_node(terminal: Terminal) -> None:
     (before,) = CodeList(Path("letters.csv"))
     assert (before.name, before.group, before.email) == ("Ada Lee", "members", "ada@example.org")
     put("Name,Email\nAda Lee,lee@example.org\n")
-    assert "the e-mail address of 1 voter changes" in imported(terminal)
+    assert "1 with another address" in imported(terminal)
     terminal.ask("code", "reissue", "Ada Lee", "--codes", "letters.csv")
     (after,) = CodeList(Path("letters.csv"))
     assert (after.number, after.email) == (before.number, "lee@example.org")
@@ -369,7 +369,9 @@ def test_a_script_cannot_import_a_corrected_spelling_during_an_election(terminal
     ("others", "relative"),
     [(MEMBERS, "Paula Meier"), (MEMBERS, "Karl Meier"), ("name,group,weight\n", "Raul Meier")],
 )
-def test_a_script_can_add_a_relative_during_an_election(terminal, others, relative):
+def test_a_script_adds_a_relative_during_an_election_only_with_an_answer(
+    terminal, others, relative
+):
     put(f"{MEMBERS}Paul Meier,board,1\n")
     imported(terminal)
     lunch = ("lunch", "--group", "board", "--choice", "soup", "--for", "1h")
@@ -380,7 +382,8 @@ def test_a_script_can_add_a_relative_during_an_election(terminal, others, relati
     for options in ((), ("--yes",), ("--yes", "--remove-absent")) if is_whole else ():
         assert "are missing (Paul Meier)" in imported(terminal, *options, exit_code=6)
     assert (Path("letters.csv").read_bytes(), voters(terminal)) == before
-    assert "second ballot" in imported(terminal, *["--new-people"] * is_whole)
+    assert "second ballot" in imported(terminal, exit_code=6)
+    imported(terminal, "--new-people")
     assert relative in voters(terminal)
 
 
@@ -393,7 +396,7 @@ def test_a_script_cannot_import_a_new_surname_during_an_election(terminal, answe
     terminal.ask("election", "create", *lunch, *AS_ALICE)
     put("ID,name\n101,Ann Zeller\n102,Ben Birch\n103,Cy Cedar\n")
     before = Path("letters.csv").read_bytes(), voters(terminal)
-    assert "may be the voter 'Ann Alder'" in imported(terminal, "--dry-run")
+    assert "--person '2=Ann Alder'" in imported(terminal, "--dry-run")
     for options in ((), ("--yes", "--remove-absent")):
         assert "--new-people" in imported(terminal, *options, exit_code=6)
     assert (Path("letters.csv").read_bytes(), voters(terminal)) == before

@@ -3,6 +3,7 @@
 import io
 import json
 import re
+import shlex
 import sys
 from pathlib import Path
 
@@ -40,27 +41,142 @@ def details():
     return [(each.member_number, each.display_name, each.email) for each in CodeList(FILE)]
 
 
-def test_the_last_options_are_used_only_on_request(terminal):
-    imported(terminal, FIRST, *OPTIONS)
-    told = imported(terminal, NEXT, "--map", "name=Who", "--dry-run")
-    assert "not used: the last import's --where Paid=yes; add --reuse" in told
-    assert "+ Cy" in told
-    assert "last import" not in imported(terminal, NEXT, *OPTIONS, "--dry-run")
-    told = imported(terminal, NEXT, "--reuse")
-    assert "as in the last import: --map name=Who --where Paid=yes" in told
-    assert "leaves out voters who are on the roll: Bo;" in told
-    assert voters(terminal) == ["Al", "Bo", "Di", "Ed"]
-    imported(terminal, NEXT, "--reuse", "--remove-left-out")
-    assert voters(terminal) == ["Al", "Di", "Ed"]
+def follow(advice, start):
+    """Return the options that a refusal gives after the words `start`."""
+    return shlex.split(re.search(f"{start}[^\n]*?: (--[^;\n]*)", advice)[1])
 
 
-@pytest.mark.long
-def test_a_terminal_asks_about_the_options_and_those_who_drop_out(terminal, monkeypatch):
-    imported(terminal, FIRST, *OPTIONS)
+def typing(monkeypatch, answers):
     monkeypatch.setattr(prompts, "in_terminal", lambda: True)
-    monkeypatch.setattr(sys, "stdin", io.StringIO("y\ny\n"))
-    imported(terminal, NEXT)
-    assert voters(terminal) == ["Al", "Di", "Ed"]
+    monkeypatch.setattr(sys, "stdin", io.StringIO(answers))
+
+
+def test_the_last_options_apply_again_unless_they_are_declined(terminal):
+    imported(terminal, FIRST, *OPTIONS)
+    assert "+ Cy" in imported(terminal, NEXT, "--map", "name=Who", "--no-reuse", "--dry-run")
+    assert "last import" not in imported(terminal, NEXT, *OPTIONS, "--dry-run")
+    told = imported(terminal, f"{FIRST}Ed,yes\nFay,no\n", "--yes")
+    assert "--no-reuse: --map name=Who --where Paid=yes" in told
+    assert voters(terminal) == ["Al", "Bo", "Di", "Ed"]
+
+
+@pytest.mark.parametrize(
+    ("answer", "logins"), [("to remove", "Al Di Ed"), ("to let", "Al Bo Di Ed")]
+)
+def test_member_who_no_longer_passes_a_filter_needs_an_answer(terminal, answer, logins):
+    imported(terminal, FIRST, *OPTIONS)
+    refusal = imported(terminal, NEXT, "--yes", exit_code=6)
+    assert "who are on the roll: 'Bo'" in refusal
+    assert voters(terminal) == ["Al", "Bo", "Di"]
+    imported(terminal, NEXT, *follow(refusal, answer))
+    assert voters(terminal) == logins.split()
+
+
+STATUSES = "Name,Status\nAl,Active\nBo,Deceased\nCy,Resigned\nDi,Unpaid\n"
+
+
+@pytest.mark.parametrize(("answer", "logins"), [("to leave", "Al Di"), ("to give", "Al Bo Cy Di")])
+def test_former_members_need_an_answer_once(terminal, answer, logins):
+    refusal = imported(terminal, STATUSES, "--yes", exit_code=6)
+    assert "line 3: 'Bo': 'Status' is 'Deceased'" in refusal
+    assert voters(terminal) == []
+    assert "'Di' is imported, but" in imported(terminal, STATUSES, *follow(refusal, answer))
+    imported(terminal, STATUSES, "--yes")
+    assert voters(terminal) == logins.split()
+
+
+def test_advice_about_a_member_who_has_died_removes_them_and_keeps_the_last_filter(terminal):
+    listed = "Name,Status\nAl,Active\nBo,Active\nCy,Guest\nDi,Active\n"
+    imported(terminal, listed, "--where", "Status!=Guest")
+    listed = listed.replace("Bo,Active", "Bo,Deceased")
+    imported(terminal, listed, *follow(imported(terminal, listed, exit_code=6), "to leave"))
+    assert voters(terminal) == ["Al", "Di"]
+
+
+def test_many_days_of_leaving_need_one_filter(terminal):
+    leavers = "".join(f"Member {day},2020-01-{day}\n" for day in range(10, 20))
+    listed = f"Name,Left\nAl,\n{leavers}"
+    options = follow(imported(terminal, listed, exit_code=6), "to leave")
+    assert options == ["--where", "Left=", "--remove-left-out"]
+    imported(terminal, listed, *options)
+    assert voters(terminal) == ["Al"]
+
+
+def test_filter_that_asks_for_former_members_has_decided(terminal):
+    imported(terminal, STATUSES, "--where", "Status=Active", "--where", "Status=Resigned")
+    assert voters(terminal) == ["Al", "Cy"]
+
+
+def test_refusal_as_json_has_the_options(terminal):
+    assert "--keep-former" in imported(terminal, STATUSES, "--json", exit_code=6)
+
+
+def test_filter_whose_column_was_renamed_is_not_dropped_in_silence(terminal):
+    imported(terminal, "Name,Paid 2030\nAl,yes\nBo,no\n", "--where", "Paid 2030=yes")
+    listed = "Name,Paid 2031\nAl,yes\nBo,no\n"
+    assert "used 'Paid 2030', which this file lacks" in imported(terminal, listed, exit_code=6)
+    imported(terminal, listed, "--where", "Paid 2031=yes")
+    assert voters(terminal) == ["Al"]
+
+
+def test_column_that_may_have_weights_needs_an_answer_once(terminal):
+    listed = "Name,Share capital\nAl,60\nBo,40\n"
+    assert "for one vote each, add --map weight=" in imported(terminal, listed, exit_code=6)
+    imported(terminal, listed, "--map", "weight=")
+    imported(terminal, f"{listed}Cy,5\n")
+    assert voters(terminal) == ["Al", "Bo", "Cy"]
+
+
+ALDERS = "Name,Email\nAda Alder,ada@example.org\nBo Birch,bo@example.org\n"
+WINTERS = ALDERS.replace("Alder", "Winter")
+
+
+@pytest.mark.parametrize(("answer", "count"), [("is 'Ada", 2), ("another", 3), ("every new", 3)])
+def test_new_name_at_a_known_address_needs_an_answer_between_votes(terminal, answer, count):
+    imported(terminal, ALDERS)
+    refusal = imported(terminal, WINTERS, "--yes", exit_code=6)
+    assert len(details()) == 2
+    for _ in range(2):
+        imported(terminal, WINTERS, *follow(refusal, answer))
+    assert len(voters(terminal)) == count
+    assert ("", "Ada Winter", "ada@example.org") in details()
+
+
+def test_known_name_with_another_number_is_not_merged_by_guess(terminal):
+    imported(terminal, "ID,Name\n17,Ann Lee\n")
+    refusal = imported(terminal, "ID,Name\n28,Ann Lee\n", "--new-people", exit_code=6)
+    imported(terminal, "ID,Name\n28,Ann Lee\n", *follow(refusal, "every name"))
+    assert details() == [("28", "Ann Lee", "")]
+
+
+def test_yearly_list_with_a_leaver_and_a_newcomer_needs_no_answer(terminal, monkeypatch):
+    imported(terminal, ALDERS)
+    typing(monkeypatch, "")
+    imported(terminal, ALDERS.replace("Bo Birch,bo", "Cy Cole,cy"))
+    assert voters(terminal) == ["Ada Alder", "Bo Birch", "Cy Cole"]
+
+
+@pytest.mark.parametrize("answer", ["2", "x=new", "2=", "²=new"])
+def test_malformed_answer_is_a_usage_error(terminal, answer):
+    assert "LINE=LOGIN-ID" in imported(terminal, ALDERS, "--person", answer, exit_code=2)
+
+
+def test_terminal_asks_each_question_and_takes_no_empty_answer(terminal, monkeypatch):
+    heading = "Name,Email,Status\nCy Cole,,Active\nDi Dunn,,Active\n"
+    imported(terminal, f"{heading}Ada Alder,ada@example.org,Active\nBo Birch,,Active\n")
+    typing(monkeypatch, "\ny\nsure\n1\ny\n")
+    told = imported(terminal, f"{heading}Ada Winter,ada@example.org,Active\nBo Birch,,Deceased\n")
+    assert re.search("(?s)Leave them out.*Who is it.*Remove them", told)
+    assert voters(terminal) == ["Ada Alder", "Cy Cole", "Di Dunn"]
+    assert CodeList(FILE)["Ada Alder"].display_name == "Ada Winter"
+
+
+def test_terminal_asks_about_a_lost_column(terminal, monkeypatch):
+    imported(terminal, "Name,Paid\nAl,yes\nBo,no\n", "--where", "Paid=yes")
+    typing(monkeypatch, "n\ny\n")
+    imported(terminal, "Name\nAl\nBo\n", exit_code=130)
+    imported(terminal, "Name\nAl\nBo\n")
+    assert voters(terminal) == ["Al", "Bo"]
 
 
 def test_a_filter_removes_most_of_the_roll_only_when_confirmed(terminal):
@@ -73,7 +189,7 @@ def test_a_filter_removes_most_of_the_roll_only_when_confirmed(terminal):
 @pytest.mark.long
 def test_a_list_of_latecomers_does_not_displace_the_yearly_options(terminal):
     imported(terminal, "Name,Paid\nAl,yes\nBo,no\n", "--where", "Paid=yes")
-    assert "the last import used 'Paid'" in imported(terminal, "Name\nCy\n")
+    imported(terminal, "Name\nCy\n")
     imported(terminal, "Name,Paid,Town\nAl,yes,Ulm\nBo,no,Ulm\n", "--reuse")
     assert voters(terminal) == ["Al", "Cy"]
 
@@ -115,7 +231,7 @@ def test_a_name_that_was_corrected_twice_is_no_new_member(terminal):
 @pytest.mark.long
 def test_erasure_leaves_nothing_of_corrections_and_filters(terminal):
     imported(terminal, f"{ANN}8,Bo,bo@example.org\n")
-    imported(terminal, f"{ANN}8,Bo,bo@example.org\n", "--where", "Name!=Ann Lee")
+    imported(terminal, f"{ANN}8,Bo,bo@example.org\n", "--where", "Name!=Ann Lee", "--keep-left-out")
     run(terminal, "edit", "Ann Lee", "--email", "zoe@example.org")
     store = CodeList(FILE).store
     assert store.query("SELECT former FROM corrections") == [("ann@example.org",)]
@@ -125,10 +241,7 @@ def test_erasure_leaves_nothing_of_corrections_and_filters(terminal):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("options", [(), ("--replace-readdressed-codes",)])
-def test_an_import_that_stops_before_the_new_codes_offers_them_again(
-    terminal, monkeypatch, options
-):
+def test_import_that_stops_before_the_new_codes_is_finished_by_the_next(terminal, monkeypatch):
     def fail(*_):
         raise NotDone("no leader")
 
@@ -136,11 +249,11 @@ def test_an_import_that_stops_before_the_new_codes_offers_them_again(
     moved, before = ANN.replace("ann@", "new@"), CodeList(FILE)["Ann Lee"].code
     with monkeypatch.context() as patch:
         patch.setattr(RollUpdater, "replace_after", fail)
-        told = imported(terminal, moved, "--replace-readdressed-codes", exit_code=5)
+        told = imported(terminal, moved, exit_code=5)
     assert "run the same command" in told
-    assert ("still work" in imported(terminal, moved, *options)) == (not options)
-    assert (CodeList(FILE)["Ann Lee"].code == before) == (not options)
-    assert "still work" not in imported(terminal, moved)
+    assert "new codes" in imported(terminal, moved)
+    assert CodeList(FILE)["Ann Lee"].code != before
+    assert "new codes" not in imported(terminal, moved)
 
 
 def test_values_are_shown_before_the_question_and_in_json(terminal, monkeypatch):

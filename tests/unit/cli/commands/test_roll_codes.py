@@ -11,6 +11,7 @@ from quorate_office.roll import credentials, members
 from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_import import Entry
+from quorate_office.roll.electorates.upkeep import CodeStillWorks
 from quorate_office.roll.plan import Plan
 from quorate_office.roll.renewal import renew_codes
 from quorate_proto.signing.codes import derive_lookup
@@ -116,13 +117,41 @@ def test_codes_that_an_older_list_lacks_are_named_and_replaced_together(terminal
     assert CodeList(FILE)["Ben"].email == "ben@example.org"
 
 
-def test_a_corrected_address_warns_of_the_old_link_or_ends_it(terminal):
+@pytest.mark.parametrize("keep", [(), ("--keep-codes",)])
+def test_new_address_replaces_the_lasting_code_unless_it_is_kept(terminal, keep):
+    imported(terminal, [ANN, "Ben,,1"])
+    kept = ["Ann", "Ben"] if keep else ["Ben"]
+    before = CodeList(FILE)
+    run(terminal, "roll", "edit", "Ann", "--email", "a@example.org", *keep)
+    assert (who_logs_in(terminal), who_logs_in(terminal, before)) == (["Ann", "Ben"], kept)
+    before = CodeList(FILE)
+    imported(terminal, [ANN, BEN], "--undo-corrections", *keep)
+    assert (who_logs_in(terminal), who_logs_in(terminal, before)) == (["Ann", "Ben"], kept)
+
+
+def test_edit_that_cannot_replace_a_code_fails_and_is_finished_by_repeating_it(
+    terminal, client, monkeypatch
+):
     imported(terminal, [ANN, "Ben,,1"])
     before = CodeList(FILE)
-    assert "Ann still work" in run(terminal, "roll", "edit", "Ann", "--email", "a@example.org")
-    assert "of Ann still work" in imported(terminal, [ANN, BEN], "--dry-run", "--undo-corrections")
-    imported(terminal, [ANN, BEN], "--replace-readdressed-codes", "--undo-corrections")
+    edit = ("roll", "edit", "Ann", "--email", "a@example.org")
+    with monkeypatch.context() as patch:
+        patch.setattr(BatchValidator, "check", lambda *_: Outcome.ROLL_FULL)
+        assert "lasting code of Ann still works" in run(terminal, *edit, exit_code=3)
+        with pytest.raises(CodeStillWorks):
+            members.edit_member(client, CodeList(FILE), "Ann", email="a@example.org")
+    run(terminal, *edit)
     assert (who_logs_in(terminal), who_logs_in(terminal, before)) == (["Ann", "Ben"], ["Ben"])
+
+
+def test_refused_edit_leaves_no_code_to_be_replaced(terminal, monkeypatch):
+    imported(terminal, [ANN])
+    before = CodeList(FILE)
+    with monkeypatch.context() as patch:
+        patch.setattr(BatchValidator, "check", lambda *_: Outcome.ROLL_FULL)
+        run(terminal, "roll", "edit", "Ann", "--email=a@example.org", "--weight=2", exit_code=3)
+    imported(terminal, [ANN])
+    assert who_logs_in(terminal, before) == ["Ann"]
 
 
 @pytest.mark.long

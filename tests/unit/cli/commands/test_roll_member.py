@@ -60,7 +60,9 @@ def test_a_frozen_roll_takes_corrections_and_nothing_else(terminal: Terminal) ->
     roll(terminal, "edit", "Ann Lee", "--name", "Ann Roy", "--email", "roy@example.org")
     assert state(terminal).roll.get("Ann Lee").display_name == "Ann Roy"
     assert "went through" in imported(terminal, "1,Anne Roy,kim@example.org,2", exit_code=3)
-    assert list(CodeList(FILE)) == [before._replace(shown_as="Anne Roy", email="kim@example.org")]
+    [after] = CodeList(FILE)
+    assert after.code != before.code
+    assert after == before._replace(shown_as="Anne Roy", email="kim@example.org", code=after.code)
     assert "1 renamed" in imported(terminal, "1,Ann Lee,kim@example.org,1")
     assert [(each.name, each.display_name) for each in state(terminal).roll] == [("Ann Lee", "")]
 

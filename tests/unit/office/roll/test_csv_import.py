@@ -182,13 +182,17 @@ def test_every_mistake_is_reported_at_once_by_line(file: Path) -> None:
 
 
 def test_a_note_does_not_block_the_import(file: Path) -> None:
-    found = entries(file, "name\nAnne Smith\nanne smith\nname\n\u0410nne\n")
+    found = entries(file, "name\nAnne Smith\nBo Birch\nname\n\u0410nne\n")
     assert len(found.voters) == 3
     assert [str(finding) for finding in found.findings] == [
         "line 4: note: this line repeats the headings and is skipped",
-        "line 3: note: 'anne smith' differs from line 2 only in upper and lower case",
         "line 5: note: '\u0410nne' has letters of Latin and Cyrillic, which may look alike",
     ]
+
+
+def test_name_that_is_repeated_in_another_case_is_an_error(file: Path) -> None:
+    (error,) = entries(file, "name\nAnne Smith\nanne smith\n").findings
+    assert (error.line, error.code, error.wrong) == (3, "name-duplicate", True)
 
 
 @pytest.mark.parametrize("word", ["Total", "SUMME:", "Grand total"])
@@ -287,11 +291,9 @@ def test_names_and_groups_stay_as_the_roll_has_them() -> None:
 LOVELASE = Voter(name="Ada Lovelase", group="staff", weight=1, number=7, public_key=b"a")
 
 
-def test_a_corrected_typo_in_a_list_of_bare_names_warns_of_a_second_ballot() -> None:
-    found = compare(Entries([Entry(2, "Ada Lovelace", "staff")], []), [LOVELASE])
-    (told,) = found.findings
-    assert not told.wrong
-    assert "'Ada Lovelace' is new, and 'Ada Lovelase' is on the roll but not in" in told.text
+def test_corrected_typo_in_a_list_of_bare_names_is_a_doubt() -> None:
+    (doubt,) = compare(Entries([Entry(2, "Ada Lovelace", "staff")], []), [LOVELASE]).doubts
+    assert [person.login_id for person in doubt.candidates] == ["Ada Lovelase"]
 
 
 def test_people_with_names_of_their_own_are_not_taken_for_renamed() -> None:
@@ -303,16 +305,14 @@ def test_people_with_names_of_their_own_are_not_taken_for_renamed() -> None:
 
 
 @pytest.mark.parametrize("group", ["Staff", "staff.", "\uff53taff"])
-def test_a_group_that_is_nearly_one_of_the_roll_is_reported_once(group: str) -> None:
-    (found,) = plan(Entry(2, "Cyn", group), Entry(3, "Dee", group)).findings
-    assert (found.line, found.wrong) == (2, False)
-    assert found.text.startswith(f"the groups {group!r} and 'staff' are nearly the same")
+def test_group_that_is_nearly_one_of_the_roll_is_that_group(group: str) -> None:
+    assert [entry.group for entry in plan(Entry(2, "Cyn", group)).new] == ["staff"]
 
 
-def test_of_two_new_groups_that_are_nearly_the_same_the_smaller_is_reported() -> None:
-    groups = ["Board", "board", "board", "board 2", "+", "-"]
-    found = plan(*(Entry(line, f"v{line}", group) for line, group in enumerate(groups, 2))).findings
-    assert [finding.line for finding in found] == [2]
+def test_new_groups_that_are_nearly_the_same_get_the_commoner_spelling() -> None:
+    groups = ["Guild", "guild", "guild", "guild 2", "+", "-"]
+    new = plan(*(Entry(line, f"v{line}", group) for line, group in enumerate(groups, 2))).new
+    assert [entry.group for entry in new] == ["guild", *groups[1:]]
 
 
 def test_import_of_only_new_members_refuses_a_known_one() -> None:

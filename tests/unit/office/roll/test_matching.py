@@ -67,9 +67,9 @@ def test_corrected_line_is_matched_with_its_voter(before, after, names) -> None:
         ("1,Ann,;2,Ann,", ",Ann,"),
     ],
 )
-def test_a_line_that_may_be_either_of_two_people_is_an_error(before, after) -> None:
+def test_a_line_that_may_be_either_of_two_people_is_a_doubt(before, after) -> None:
     plan = plan_of(after, imported(before))
-    assert {finding.text.code for finding in plan.wrong} == {"match-unclear"}
+    assert {(doubt.has_known_name, doubt.assumed) for doubt in plan.doubts} == {(True, None)}
     assert plan.new == []
 
 
@@ -131,7 +131,7 @@ def test_line_with_only_a_voters_number_or_address_is_matched_only_on_the_office
     letters = imported(f"7,{former},f@example.org")
     plan = plan_of(line, letters)
     assert ([entry.name for entry in plan.new], plan.renamed, plan.wrong) == ([name], [], [])
-    assert any(f"'{former}'" in each.text and name in each.text for each in plan.findings)
+    assert [person.login_id for person in plan.doubts[0].candidates] == [former]
     assert renamed(plan_of(line, letters, answers={2: former})) == {former: name}
     assert plan_of(line, letters, answers={2: ""}).doubts == []
 
@@ -152,7 +152,6 @@ def half_matches(before, after, voting=("members",), **options):
         ("1,Ann Alder,a@example.org", "1,Zoe Young,z@example.org"),
         (",Ann Alder,a@example.org", ",Ann Zeller,a@example.org"),
         ("1,Ann Alder,a@example.org", "2,Ann Zeller,a@example.org"),
-        ("1,Ann Alder,", "2,Ann Alder,"),
         (",Ann Alder,", ",Ann Adler,"),
     ],
 )
@@ -250,6 +249,30 @@ def test_list_that_writes_every_name_differently_needs_an_answer():
     assert [each.person.login_id for each in plan.half_matches] == [it.name for it in before]
 
 
+def test_name_of_a_removed_member_with_another_number_needs_an_answer():
+    assert half_matches("1,Ann Alder,", "2,Ann Alder,", removed=["Ann Alder"])
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "is_doubt"),
+    [
+        (",Ann Alder,", ",Ann Adler,", True),
+        (",Rob Smith,a@example.org", ",Robert Smith,b@example.org", True),
+        ("1,Ann Alder,", "2,Ann Adler,", False),
+        (",Paul Meier,", ",Paula Meier,", False),
+        (",Jan Meier,a@example.org", ",Jan Meyer,b@example.org", False),
+        (",Ann Alder,", ",Zoe Young,", False),
+    ],
+)
+def test_variant_of_an_absent_voters_name_is_a_doubt_between_votes_too(before, after, is_doubt):
+    assert bool(plan_of(after + OTHERS, imported(before + OTHERS)).doubts) == is_doubt
+
+
+def test_answer_that_no_doubt_offers_is_an_error():
+    plan = plan_of(",Zoe Young,", imported(",Ann Alder,"), answers={2: "Ann Alder"})
+    assert [finding.code for finding in plan.wrong] == ["answer-unused"]
+
+
 def test_nickname_of_a_removed_member_needs_an_answer():
     assert half_matches(",Rob Smith,", ",Bob Smith,", removed=["Rob Smith"])
 
@@ -331,10 +354,10 @@ def test_two_lines_cannot_be_answered_with_one_person() -> None:
         (",Ann,a@example.org;,Bob,b@example.org", ",Bob,a@example.org"),
     ],
 )
-def test_a_unique_name_outweighs_another_number_or_address_with_a_warning(before, after) -> None:
+def test_unique_name_with_another_number_or_address_is_only_assumed(before, after) -> None:
     plan = plan_of(after, imported(before))
     assert (plan.wrong, plan.new, plan.renamed) == ([], [], [])
-    assert {finding.text.code for finding in plan.findings} == {"match-assumed"}
+    assert {doubt.assumed.login_id == doubt.entry.name for doubt in plan.doubts} == {True}
 
 
 @pytest.mark.parametrize(

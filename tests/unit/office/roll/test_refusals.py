@@ -31,9 +31,9 @@ from quorate_office.roll.csv_import import ListOptions, read_member_list
 from quorate_office.roll.electorates import writing
 from quorate_office.roll.electorates.announced import Electorate
 from quorate_office.roll.electorates.secret import require_secret
-from quorate_office.roll.entries import Entry
+from quorate_office.roll.entries import Entry, FormerMember
 from quorate_office.roll.import_settings import ImportSettings
-from quorate_office.roll.matching import HalfMatch, Person
+from quorate_office.roll.matching import Doubt, HalfMatch, Person
 from quorate_office.roll.plan import Plan
 from quorate_office.roll.shares import units
 from quorate_proto.v1.election_pb2 import Election
@@ -141,7 +141,8 @@ PREVIEW = importing.Preview(
     settings=ImportSettings([], {}, []),
     replaced={},
 )
-HALF_MATCHED = Plan(half_matches=[HalfMatch(ANN, Person("Anne", "Anne", "", "", None))])
+ANNE = Person("Anne", "Anne", "", "", None)
+HALF_MATCHED = Plan(half_matches=[HalfMatch(ANN, ANNE)])
 NEW_UNIT = units.ShareSettings(THOUSANDTHS)
 
 
@@ -149,18 +150,21 @@ NEW_UNIT = units.ShareSettings(THOUSANDTHS)
     ("differences", "new_people", "message"),
     [
         ({"refusal": LocalError("1 mistake")}, True, "1 mistake"),
-        ({"plan": HALF_MATCHED}, None, "could get a second ballot"),
-        ({"plan": HALF_MATCHED}, False, "confirm that the new members are new people"),
-        ({"plan": Plan(maybe_known=[ANN])}, None, "confirm that the new members are new people"),
+        ({"plan": HALF_MATCHED}, False, "could get a second ballot"),
+        ({"plan": Plan(doubts=[Doubt(ANN, [ANNE], None)])}, True, "--person [0-9]=Anne"),
+        ({"plan": Plan(left_out=[Voter(name="Bo")])}, True, "--keep-left-out"),
+        ({"former": [FormerMember(2, "Bo", "Died", "yes", "Died!=yes")]}, True, "--keep-former"),
+        ({"lost_columns": ["Paid"]}, True, "--no-reuse"),
+        ({"plan": Plan(maybe_known=[ANN])}, False, "confirm that the new members are new people"),
         ({"plan": Plan(absent=[Voter(name="Bo")]), "shares": NEW_UNIT}, True, "it lacks 'Bo'"),
         ({"replaced": {"Ann": {"email": ["a@example.org"]}}}, True, "has been corrected since"),
     ],
 )
 def test_import_is_refused_before_any_change(client, codes, differences, new_people, message):
     client.list_elections.return_value = [election()]  # it has opened since the preview
-    preview = replace(PREVIEW, **differences)
+    preview = replace(PREVIEW, **differences).with_choices(new_people=new_people)
     with pytest.raises(LocalError, match=message):
-        importing.apply_import(client, codes, preview, new_people=new_people)
+        importing.apply_import(client, codes, preview)
     client.change_roll.assert_not_called()
 
 

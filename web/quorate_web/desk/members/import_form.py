@@ -155,11 +155,15 @@ class UploadedList:
 
 def parse_choices(form: Form) -> ImportChoices:
     """Read what the import is to do with the list."""
+    # The page of the columns has proposed the last import's choices, and asked who may vote.
+    has_chosen_columns = "chosen" in form
     return ImportChoices(
         group=form.text("group"),
+        reuse=not has_chosen_columns,
+        keep_former=has_chosen_columns,
         answers=_parse_answers(form),
         remove_absent=form.is_set("strike"),
-        remove_left_out=form.value("left-out") == "remove",
+        remove_left_out=True if form.value("left-out") == "remove" else None,
         allow_mass_removal=form.is_set("most"),
         undo_corrections=form.is_set("undo"),
     )

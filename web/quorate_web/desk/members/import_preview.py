@@ -231,10 +231,11 @@ async def show_preview(ctx: DeskContext, file: UploadedList) -> Response:
         return await ask_for_columns(ctx, file, _field_error(error))
 
     plan = preview.plan
-    doubtful_lines = {doubt.entry.line for doubt in plan.doubts}
-    # Other errors come first, since the officer must correct them in the file.
-    if doubtful_lines and all(finding.line in doubtful_lines for finding in plan.wrong):
-        is_conflict = not doubtful_lines.isdisjoint(preview.choices.answers)
+    # Errors come first, since the officer must correct them in the file.
+    if not plan.wrong and (preview.former or preview.lost_columns):
+        return await ask_for_columns(ctx, file)
+    if not plan.wrong and plan.doubts:
+        is_conflict = any(doubt.entry.line in preview.choices.answers for doubt in plan.doubts)
         return ctx.render_page(DoubtsPage(doubts=plan.doubts[:MAX_SHOWN], is_conflict=is_conflict))
     if preview.refusal and not plan.wrong:
         return await ask_for_columns(ctx, file, _field_error(preview.refusal))
@@ -245,6 +246,8 @@ async def _show_plan(ctx: DeskContext, file: UploadedList, preview: importing.Pr
     freeze_end = await frozen_until(ctx)
     is_removal_settled = preview.removed or preview.refusal or freeze_end
     asks_removal = bool(preview.plan.absent) and not is_removal_settled
+    if freeze_end and not preview.removed:  # nobody can be removed, which the page says
+        preview = preview.with_choices(remove_left_out=False)
     key = ""
     if (preview.has_work or asks_removal) and not running_job(ctx):
         key = secrets.token_hex(16)
@@ -275,12 +278,7 @@ def _report_findings(preview: importing.Preview, *, has_chosen_columns: bool) ->
     hidden_codes = {"filter-leaves-out"}  # The page lists those who are left out.
     if has_chosen_columns:
         hidden_codes |= _NOTES_ON_CHOICES
-    asked_later = {doubt.finding for doubt in plan.doubts}
-    findings = summarize(
-        finding
-        for finding in plan.findings
-        if finding not in asked_later and finding.code not in hidden_codes
-    )
+    findings = summarize(finding for finding in plan.findings if finding.code not in hidden_codes)
     routine = [finding for finding in findings if finding.code in _ROUTINE_NOTES]
     others = [finding for finding in findings if finding.code not in _ROUTINE_NOTES]
 

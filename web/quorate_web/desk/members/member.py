@@ -37,8 +37,8 @@ class MemberForm:
     typed: MemberInput
     is_namesake: bool
     """The officer confirms that a new member is not the existing one with a similar name."""
-    replaces_code: bool
-    """A new address is to replace the member's codes."""
+    keeps_codes: bool
+    """The officer says that the former address is the member's too."""
     attempt_id: str
     """The refused sign-in for which a new member is added, if any."""
 
@@ -106,7 +106,7 @@ def parse_member_form(form: Form, page_mark: str) -> MemberForm:
         login=login,
         typed=typed,
         is_namesake=form.is_set("namesake"),
-        replaces_code=form.is_set("replace-code"),
+        keeps_codes=form.is_set("keep-codes"),
         attempt_id=form.value("attempt"),
     )
 
@@ -189,8 +189,7 @@ async def save(ctx: DeskContext) -> Response:
             ctx.desk.codes(),
             form.login,
             form.typed,
-            keeps_codes=not form.replaces_code,
-            lasting_too=True,
+            keep_codes=form.keeps_codes,
             editor=editor,
         )
 

@@ -62,8 +62,14 @@ class StartForm:
     confirms_new_people: bool
     removal_fields: FormFields
     """The removals that the officer has chosen, as fields of the upload's form."""
+    keeps_absent: bool
     replaces_missing_codes: bool
-    replaces_exposed_codes: bool
+    keeps_codes: bool
+
+    @property
+    def has_answered_removal(self) -> bool:
+        """Whether the officer has said what becomes of those who are left out."""
+        return self.keeps_absent or bool(self.removal_fields)
 
 
 def parse_start_form(form: Form) -> StartForm:
@@ -72,8 +78,9 @@ def parse_start_form(form: Form) -> StartForm:
         key=form.value("plan"),
         confirms_new_people=form.is_set("new-people"),
         removal_fields=_REMOVAL_FIELDS.get(form.value("absent"), {}),
+        keeps_absent=form.value("absent") == "keep",
         replaces_missing_codes=form.is_set("replace-missing"),
-        replaces_exposed_codes=form.is_set("replace-code"),
+        keeps_codes=form.is_set("keep-codes"),
     )
 
 
@@ -159,6 +166,12 @@ async def start_import(ctx: DeskContext) -> Response:
             lazy("Nothing was done. Go back, and confirm that the new members are new people."),
             status=422,
         )
+    if previewed and previewed.questions.left_out and not form.has_answered_removal:
+        return ctx.show_message(
+            lazy("Some members are left out"),
+            lazy("Nothing was done. Go back, and choose whether to remove them."),
+            status=422,
+        )
     other_preview = await _add_removals(ctx, form)
     if other_preview is not None:
         return other_preview
@@ -195,9 +208,14 @@ async def _add_removals(ctx: DeskContext, form: StartForm) -> Response | None:
 
 def _start_job(desk: DeskSite, preview: importing.Preview, form: StartForm) -> ImportJob:
     plan = preview.plan
-    recoded = preview.recoded(
-        replace_missing=form.replaces_missing_codes, replace_exposed=form.replaces_exposed_codes
+    preview = preview.with_choices(
+        replace_missing_codes=form.replaces_missing_codes,
+        keep_codes=form.keeps_codes,
+        new_people=form.confirms_new_people,
     )
+    if form.keeps_absent:
+        preview = preview.with_choices(remove_left_out=False)
+    recoded = preview.recoded
     job = ImportJob(total=preview.count, new=len(plan.new), recoded=len(recoded))
 
     def run_import(progress: Callable[[int], None]) -> importing.Imported:
@@ -205,14 +223,7 @@ def _start_job(desk: DeskSite, preview: importing.Preview, form: StartForm) -> I
         is_update = len(plan.new) < len(plan.known)
         codes = CodeList(desk.codes_file, live=is_update, background=True)
         with desk.connect() as client:
-            imported = importing.apply_import(
-                client,
-                codes,
-                preview,
-                recoded,
-                new_people=form.confirms_new_people,
-                progress=progress,
-            )
+            imported = importing.apply_import(client, codes, preview, progress=progress)
         if logins := imported.logins_with_new_code(recoded):
             job.resends = sender_of(desk).send_new_codes(logins, done=imported.renewed)
         return imported

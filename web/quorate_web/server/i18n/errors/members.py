@@ -98,11 +98,8 @@ TEXTS = {
         "The column %(column)s is not used, so new members get one vote each. If it has their "
         "numbers of votes, go back and choose it."
     ),
-    "match-unclear": lazy(
-        "Is %(name)s the member %(other)s? Their names, member numbers and addresses agree only "
-        "in part. If they are one person, edit that member to match your list. If not, add this "
-        "one by hand. Then upload the list again."
-    ),
+    "answer-unused": lazy("This line cannot be the member %(other)s. Upload the list again."),
+    "import-unanswered": lazy("Nothing was done. Upload the list again, and answer its questions."),
     "namesake": lazy("%(other)s is already a member. Is this really another person?"),
     "namesake-removed": lazy(
         "%(other)s was removed, and may have voted. If this is the same person, add them with "
