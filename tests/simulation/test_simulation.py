@@ -71,7 +71,7 @@ def test_members_find_each_other_though_the_first_leader_knew_none_of_their_addr
 
 @pytest.mark.long
 def test_a_run_does_what_it_is_there_for() -> None:
-    counts = _a_run((3, 3)).counts
+    counts = _a_run((4, 3)).counts
     assert counts["acknowledged"] > 100
     assert counts["reads"] > 30
     assert counts["snapshots written"] > 5
