@@ -23,12 +23,15 @@ paper ballots, and is undecided beside 15. `margins.py` does the arithmetic.
    undecided if they could change its outcome. They already count towards a quorum.
 9. Votes that the review has voided never take a decision away. The result only says whether they
    are enough to change it.
+10. If an officer publishes an election that a restore has held, everybody without a ballot may have
+    cast one that was *lost*. Those count like uncounted ballots, and include the absent papers.
 
 "Votes" are what ballots count for in a question: their weight, or their number. "Heads" are always
 their number. A weighted motion may need a second majority, with one vote for each voter. Only then
 does its result have that second count, in `Result.heads`.
 
-The booth has the same rules in `booth/counting/doubts.js`.
+The booth has the same rules in `booth/counting/doubts.js`, except rule 10: it checks only secret
+elections, which are never held in that way.
 """
 
 from dataclasses import dataclass, replace
@@ -39,7 +42,7 @@ from quorate_counting.decision import without_winners
 from quorate_counting.margins import Further
 from quorate_counting.questions import Question
 from quorate_counting.registry import PLURALITY
-from quorate_counting.result import AbsentPapers, Result, WriteIns
+from quorate_counting.result import AbsentPapers, LostBallots, Result, WriteIns
 from quorate_counting.rules import Headcount
 
 _NOBODY = Headcount()
@@ -57,6 +60,7 @@ class Doubts:
         is_paper_done: the tellers have finished, so `papers` are missing and not just uncounted.
         disputed: the ballots and paper marks that their members disown.
         disputed_marks: how many of `disputed` are paper marks.
+        lost: the ballots that a restore may have lost.
     """
 
     withheld: Headcount = _NOBODY
@@ -66,6 +70,7 @@ class Doubts:
     is_paper_done: bool = False
     disputed: Headcount = _NOBODY
     disputed_marks: int = 0
+    lost: Headcount = _NOBODY
 
 
 class Effect(NamedTuple):
@@ -106,19 +111,21 @@ def assess(question: Question, result: Result, doubts: Doubts, *, weighted: bool
     could_write_ins_change = _could_write_ins_change(question, result)
     is_undecided = is_undecided or could_write_ins_change
 
-    if doubts.papers.voters:
+    withheld = Headcount(withheld_heads, withheld_votes)
+    if doubts.lost.voters:
+        lost_votes = _votes_of(doubts.lost, weighted=weighted)
+        effect = _could_absent_change(question, result, withheld, doubts.lost, lost_votes)
+        could_lost_change = effect is not False  # None means unknown, which is no decision either
+        is_undecided = is_undecided or could_lost_change
+        lost = LostBallots(doubts.lost, lost_votes, could_lost_change)
+        shown_result = replace(shown_result, lost=lost)
+    elif doubts.papers.voters:
         absent_votes = _votes_of(doubts.papers, weighted=weighted)
-        # Could the papers change the outcome? True and False are certain, and None is unknown.
-        if is_undecided:
-            could_change = None  # there is no outcome left to change
-        elif result.decision == "no-quorum":
-            could_change = _meets_quorum(question, result, doubts.papers)
-        else:
-            # The withheld ballots could go the same way as the papers, so both are added.
-            written_votes = margins.most_written(question, result)
-            further_votes = Further(withheld_votes, absent_votes, written_votes)
-            further_heads = Further(void=withheld_heads, absent=doubts.papers.voters)
-            could_change = margins.could_add_up(question, result, further_votes, further_heads)
+        could_change = None  # without a decision, there is no outcome left to change
+        if not is_undecided:
+            could_change = _could_absent_change(
+                question, result, withheld, doubts.papers, absent_votes
+            )
 
         # Missing papers never take a decision away (rule 5). Uncounted ones do, unless they
         # certainly change nothing.
@@ -181,6 +188,20 @@ def _could_withheld_change(question: Question, result: Result, votes: int, heads
     return could_change is not False  # None means unknown, which is no decision either
 
 
+def _could_absent_change(
+    question: Question, result: Result, withheld: Headcount, absent: Headcount, absent_votes: int
+) -> bool | None:
+    """Return whether ballots that the count never got could change it, or None if that is unknown.
+
+    `withheld` has the heads and the votes of the withheld ballots, which could go the same way.
+    """
+    if result.decision == "no-quorum":
+        return _meets_quorum(question, result, absent)
+    further_votes = Further(withheld.weight, absent_votes, margins.most_written(question, result))
+    further_heads = Further(void=withheld.voters, absent=absent.voters)
+    return margins.could_add_up(question, result, further_votes, further_heads)
+
+
 def _could_write_ins_change(question: Question, result: Result) -> bool:
     """Return whether the written names alone leave the question undecided (rule 8)."""
     if not result.unreviewed or result.decision == "no-quorum":
@@ -241,6 +262,9 @@ def _assess_disputes(
     if papers and not papers.is_confirmed:
         doubtful_votes += papers.votes
         doubtful_heads += papers.marks.voters
+    if result.lost:
+        doubtful_votes += result.lost.votes
+        doubtful_heads += result.lost.voters.voters
 
     if result.heads:
         by_weight = (result, doubtful_votes)

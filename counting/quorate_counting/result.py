@@ -66,6 +66,20 @@ class AbsentPapers(NamedTuple):
     could_change: bool | None
 
 
+class LostBallots(NamedTuple):
+    """The ballots that a restore may have lost, and their effect on one question.
+
+    Attributes:
+        voters: everybody who was entitled, and has no ballot.
+        votes: their weight, or their number if the question is not weighted.
+        could_change: they leave the question undecided.
+    """
+
+    voters: Headcount
+    votes: int
+    could_change: bool
+
+
 @dataclass(frozen=True, slots=True)
 class QuorumCheck:
     """A quorum applied to the turnout. A measure that the quorum does not use is None."""
@@ -273,6 +287,7 @@ class Result:
             `heads_majority`.
         papers: the paper ballots that were expected but never entered, if there are any.
         write_ins: the votes for written names, if there are any.
+        lost: the ballots that a restore may have lost. Only `doubts.py` sets this too.
     """
 
     blank: int
@@ -301,6 +316,7 @@ class Result:
     heads: HeadsCount | None = None
     papers: AbsentPapers | None = None
     write_ins: WriteIns | None = None
+    lost: LostBallots | None = None
 
     @property
     def unreviewed(self) -> int:

@@ -66,7 +66,7 @@ def write_json(publication: Publication) -> bytes:
 
     A sealed election, or one that allowed paper, has `undecided`: the ids of the questions whose
     outcome withheld or uncounted ballots could change. `outcomes` then says so too, while `result`
-    stays as the nodes signed it.
+    stays as the nodes signed it. The same holds for ballots that a restore may have lost.
 
     An election that allowed write-ins has `undecided` too, and `write_ins` with an entry for each
     question that got any. After their review, `outcomes` and `counts` follow the recount.
@@ -77,7 +77,9 @@ def write_json(publication: Publication) -> bytes:
     `all_voted` is present if the election was to close when all had voted, and says whether it did.
     """
     document: dict[str, object] = {"election": publication.name, "outcome": "AVAILABLE"}
-    has_doubts = any(result.withheld or result.papers for result in publication.results)
+    has_doubts = any(
+        result.withheld or result.papers or result.lost for result in publication.results
+    )
     has_withdrawn = any(result.withdrawn for result in publication.results)
     takes_write_ins = any(question.write_ins for question in publication.definition.questions)
     if publication.about_sealed or publication.paper or has_doubts or takes_write_ins:

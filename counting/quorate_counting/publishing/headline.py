@@ -58,6 +58,8 @@ def _explain_undecided(words: CountWording) -> str:
     write_ins = words.result.write_ins
     if write_ins and write_ins.could_change_alone:
         return words.gettext("Write-in votes could change the outcome.")
+    if words.result.lost:
+        return words.gettext("Ballots that a restore may have lost could change the outcome.")
     if papers and papers.could_change:
         return words.gettext("Uncounted paper ballots could change the outcome.")
     return words.gettext("Withheld ballots could change the outcome.")

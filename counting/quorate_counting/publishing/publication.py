@@ -240,8 +240,8 @@ class Publication:
     def doubting(self, doubts: Doubts) -> "Publication":
         """Return the publication as it is shown beside the ballots that its count lacks.
 
-        Those are withheld ballots and absent papers; see `doubts.py`. They change `results`, but
-        not `content`.
+        Those are withheld and lost ballots, and absent papers; see `doubts.py`. They change
+        `results`, but not `content`.
         """
         results = (
             assess(question, result, doubts, weighted=self.definition.is_weighted(question)).result

@@ -282,6 +282,11 @@ class CountWording:
         gettext = self.gettext
         if result.write_ins and result.write_ins.could_change_alone:
             return gettext("no decision: write-in votes could change the outcome"), ()
+        if result.decision == "undecided" and result.lost:
+            template = gettext(
+                "no decision: ballots that a restore may have lost could change the outcome"
+            )
+            return template, ()
         if result.decision == "undecided" and result.papers and result.papers.could_change:
             return gettext("no decision: uncounted paper ballots could change the outcome"), ()
         if result.decision in _NOTHING_DECIDED:

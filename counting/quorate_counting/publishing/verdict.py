@@ -484,7 +484,7 @@ def _describe_withheld(words: CountWording) -> str:
 
 
 def _describe_absent_ballots(words: CountWording) -> Iterator[str]:
-    """Yield the withheld, uncounted and missing ballots, and whether they matter."""
+    """Yield the withheld, uncounted, lost and missing ballots, and whether they matter."""
     result = words.result
     papers = words.result.papers
     gettext = words.gettext
@@ -496,11 +496,12 @@ def _describe_absent_ballots(words: CountWording) -> Iterator[str]:
         yield from _describe_papers(
             words, gettext("Paper ballots not counted by the deadline: {}.")
         )
+    yield from _describe_lost(words)
     if result.decision == "undecided":
         if not result.unreviewed:  # their review may still decide it
             yield gettext("To reach a decision, the vote must be repeated.")
         return
-    if has_withheld or has_uncounted:
+    if has_withheld or has_uncounted or result.lost:
         yield gettext("They could not have changed the outcome.")
 
     if papers and papers.is_confirmed:
@@ -513,6 +514,18 @@ def _describe_absent_ballots(words: CountWording) -> Iterator[str]:
             None: gettext("The totals do not show whether they could have changed the outcome."),
         }
         yield effects[papers.could_change]
+
+
+def _describe_lost(words: CountWording) -> Iterator[str]:
+    """Yield how many ballots a restore may have lost, then their weight if it counts."""
+    lost = words.result.lost
+    gettext = words.gettext
+    if lost is None:
+        return
+    sentence = gettext("Voters without a ballot, who may have lost it in the restore: {}.")
+    yield sentence.format(lost.voters.voters)
+    if words.weighted:
+        yield gettext("Their weight is {}.").format(words.figure(lost.votes))
 
 
 def _describe_papers(words: CountWording, sentence: str) -> Iterator[str]:
