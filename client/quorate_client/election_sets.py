@@ -148,6 +148,8 @@ def merge_parts(name: str, terms: SetTerms, parts: Sequence[Election]) -> Electi
         whole.paper.awaited = have_all_ended and any(part.paper.awaited for part in parts)
     if leading.HasField("restore"):
         whole.restore.CopyFrom(leading.restore)
+    whole.held = any(part.held for part in parts)
+    whole.incomplete = any(part.incomplete for part in parts)
     if all(part.HasField("delete_time") for part in parts):
         whole.delete_time.CopyFrom(leading.delete_time)
     whole.corrections.extensions.extend(leading.corrections.extensions)

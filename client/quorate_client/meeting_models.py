@@ -169,6 +169,7 @@ class MeetingVote:
         takes_paper: whether it has opened, and allows paper ballots.
         awaits_paper: whether it is CLOSED, and its count waits for the paper ballots.
         hands_us: for a show of hands, when it was entered. `opened_us` is when it was held.
+        held: whether it is CLOSED, and a restore keeps it from being counted.
     """
 
     name: str
@@ -185,6 +186,7 @@ class MeetingVote:
     paper_ballots: int = 0
     awaits_paper: bool = False
     hands_us: int = 0
+    held: bool = False
 
     @property
     def paper_deadline_us(self) -> int:

@@ -228,6 +228,7 @@ class ActionOutcome(Outcome):
     TOO_MANY_MARKS = 90
     AWAITS_WRITE_INS = 100
     WRITE_INS_REVIEWED = 101
+    NOT_HELD = 110
 
 
 class SetCreatorsOutcome(Outcome):
@@ -416,11 +417,27 @@ class ElectionDetails:
         return Headcount(missing_count, max(missing_count, unused_weight - other_non_voters))
 
     @property
+    def lost_ballots(self) -> Headcount:
+        """The ballots that a restore may have lost: one for each voter who has none.
+
+        It is zero unless the election was held, and an officer has published it.
+        """
+        if not self.election.incomplete:
+            return Headcount()
+        turnout = self.election.turnout
+        voters = turnout.eligible - turnout.voted
+        if not self.definition.uses_weights:
+            return Headcount(voters, voters)
+        return Headcount(voters, turnout.eligible_weight - turnout.voted_weight)
+
+    @property
     def open_quorums(self) -> list[str]:
-        """The ids of the questions whose quorum awaited or uncounted papers could still reach."""
+        """The ids of the questions whose quorum papers or lost ballots could still reach."""
         paper = self.election.paper
         checks = self.quorums
         uncounted = Headcount() if paper.missing.confirmed else self.missing_papers
+        if self.election.incomplete:
+            uncounted = self.lost_ballots
         question_ids = list[str]()
         for question in self.definition.questions:
             if question.quorum is None or question.quorum.counts != "ballots":
@@ -428,7 +445,7 @@ class ElectionDetails:
             check = checks.get(question.id)
             if check is None or check.met:
                 continue
-            if paper.awaited or check.is_met_with(uncounted):
+            if paper.awaited or self.election.held or check.is_met_with(uncounted):
                 question_ids.append(question.id)
         return question_ids
 

@@ -148,6 +148,7 @@ class Client:
     enter_hands = _blocking(AsyncClient.enter_hands)
     erase_voter = _blocking(AsyncClient.erase_voter)
     extend_as_officer = _blocking(AsyncClient.extend_as_officer)
+    reopen_election = _blocking(AsyncClient.reopen_election)
     extend_election = _blocking(AsyncClient.extend_election)
     fetch_record = _blocking(AsyncClient.fetch_record)
     find_warnings = _blocking(AsyncClient.find_warnings)

@@ -51,7 +51,10 @@ class DataFormat(enum.IntEnum):
     Its snapshots have version 9.
     """
     V10 = 10
-    """The format of version 0.8. Its snapshots have version 10."""
+    """The format of version 0.8. Its snapshots have version 10.
+
+    An election that ends before a restore is dealt with is held, until it is reopened or published.
+    """
 
 
 LATEST_FORMAT = int(max(DataFormat))

@@ -140,6 +140,13 @@ class Extend(NamedTuple):
     ends_us: int
 
 
+class Reopen(NamedTuple):
+    """Let an election that a restore holds take ballots again, until a new end."""
+
+    name: str
+    ends_us: int
+
+
 class Close(NamedTuple):
     """End an election now."""
 
@@ -331,6 +338,7 @@ class SealedAction(NamedTuple):
 PaperAction = MarkPaper | CountPapers | FinishPaper
 ElectionAction = (
     Extend
+    | Reopen
     | Close
     | Publish
     | TakeOver
@@ -690,6 +698,11 @@ ACTION_TYPES: Mapping[str, ActionType] = {
         _("stated that the restore is dealt with"),
         lambda fields: SettleRestore(fields.integer("restored")),
         since=DataFormat.V6,
+    ),
+    "reopen": ActionType(
+        _("reopened %(name)s until %(ends)s"),
+        lambda fields: Reopen(_read_name(fields), fields.integer("ends", -MAX_JSON_INT)),
+        since=DataFormat.V10,
     ),
     "clock-back": ActionType(
         _("set the cluster's clock back to the right time"),

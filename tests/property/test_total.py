@@ -176,6 +176,7 @@ orders = st.one_of(
     st.sampled_from(VOTERS).map(erase),
     st.sampled_from([0, NOON]).map(lambda at: act("restore-done", restored=at)),
     st.builds(act, st.just("clock-back")),
+    st.sampled_from([0, NOON, 2**53 - 1]).map(lambda end: act("reopen", ends=end, name="board")),
     st.builds(
         pb.Command,
         note_restore=st.builds(pb.NoteRestore, to_us=int64s, at_us=int64s, open_until_us=int64s),

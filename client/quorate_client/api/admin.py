@@ -288,8 +288,22 @@ class AdminApi(StatusApi):
         return await self.submit_action("extend", {"ends": ends_us, "name": name}, act_id=act_id)
 
     async def publish_results(self, name: str, *, act_id: bytes | None = None) -> ActionResult:
-        """Publish the results of an election whose definition leaves that to officers."""
+        """Publish the results of an election whose definition leaves that to officers.
+
+        It also publishes an election that is `held` after a restore. Everybody without a ballot
+        then counts as a lacking ballot; see `get_undecided`.
+        """
         return await self.submit_action("publish", {"name": name}, act_id=act_id)
+
+    async def reopen_election(
+        self, name: str, *, end_time: datetime, act_id: bytes | None = None
+    ) -> ActionResult:
+        """Let an election that is `held` after a restore take ballots again, until `end_time`.
+
+        This sends no mail, unlike the desk and `quorate election reopen`. Tell the members.
+        """
+        ends_us = validation.timestamp(end_time, "end_time").ToMicroseconds()
+        return await self.submit_action("reopen", {"ends": ends_us, "name": name}, act_id=act_id)
 
     async def annul_election(
         self, name: str, *, reason: str, act_id: bytes | None = None

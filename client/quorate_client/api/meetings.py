@@ -662,6 +662,7 @@ def _parse_vote(vote: pb.MeetingVote) -> MeetingVote:
         paper_marks=vote.paper_marks,
         paper_ballots=vote.paper_ballots,
         awaits_paper=vote.awaits_paper,
+        held=vote.held,
         hands_us=vote.hands_time.ToMicroseconds(),
     )
 

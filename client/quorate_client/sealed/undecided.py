@@ -11,8 +11,8 @@ class WithheldApi(ElectionsApi, SealedVotingApi):
     async def get_undecided(self, name: str) -> list[str]:
         """Return the ids of the questions that have no decision, whatever `get_results` says.
 
-        Their outcome could be changed by withheld ballots, by papers that missed their deadline, or
-        by write-ins that no officer has reviewed.
+        Their outcome could be changed by withheld ballots, by papers that missed their deadline, by
+        ballots that a restore may have lost, or by write-ins that no officer has reviewed.
         """
         results = await self.get_results(name)
         if not results.result:
@@ -21,7 +21,8 @@ class WithheldApi(ElectionsApi, SealedVotingApi):
         details = await self.get_election_details(name)
         election_hash = details.election.sealed
         takes_write_ins = any(question.write_ins for question in details.definition.questions)
-        if not (election_hash or takes_write_ins or details.election.paper.HasField("missing")):
+        lacks_ballots = details.election.incomplete or details.election.paper.HasField("missing")
+        if not (election_hash or takes_write_ins or lacks_ballots):
             return []
         sealed = None
         if election_hash:

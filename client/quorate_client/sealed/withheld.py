@@ -1,4 +1,4 @@
-"""Adds to a published result the ballots that it lacks: withheld ones, and uncounted papers.
+"""Adds to a published result the ballots that it lacks: withheld, uncounted and lost ones.
 
 A sealed election withholds the ballots of a weight that too few voters used, since counting them
 would reveal their votes. A question is undecided if the missing ballots could change its outcome.
@@ -16,7 +16,7 @@ from quorate_counting.rules import Headcount
 def apply_doubts(
     publication: Publication, details: ElectionDetails, sealed: SealedElection | None
 ) -> Publication:
-    """Return the publication with its withheld ballots and its uncounted papers.
+    """Return the publication with its withheld ballots, uncounted papers and lost ballots.
 
     Fetch `details` and `sealed` after the publication's result, so that they are not older.
     """
@@ -27,6 +27,7 @@ def apply_doubts(
         papers=details.missing_papers,
         papers_at_most=details.definition.uses_weights and not missing.weight,
         is_paper_done=missing.confirmed,
+        lost=details.lost_ballots,
     )
     return publication.doubting(doubts)
 

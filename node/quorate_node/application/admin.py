@@ -55,7 +55,7 @@ from quorate_replication import Elections, NotCommitted, Outcome, Replica
 from quorate_replication.state import limits
 from quorate_replication.state.ballot_box.contest import parse_definition
 from quorate_replication.state.collections import Page, paginate
-from quorate_replication.state.commands import hands, paper
+from quorate_replication.state.commands import hands, paper, restores
 from quorate_replication.state.commands.officers import needs_newer_format
 from quorate_replication.state.commands.restored import awaits_statement
 from quorate_replication.state.commands.sealed import explain_refusal
@@ -133,6 +133,8 @@ class AdminApplication:
             raise NotCommitted(upgrade_advice(data_format + 1))
 
         action = parse_action(act.what, act.object)
+        if data_format < DataFormat.V10:
+            await self._check_hold(action)
         await self._check_meeting_document(action, act.attachment, timeout_s)
         if isinstance(action, CountPapers):
             # Parsed only in order to refuse a malformed stack of paper ballots.
@@ -151,6 +153,12 @@ class AdminApplication:
 
         act.by = await self._enter_signer(signer, timeout_s)
         return await self._replica.propose(pb.Command(act=act), timeout_s)
+
+    async def _check_hold(self, action: object) -> None:
+        """Refuse an action on a held election in a cluster whose format cannot store its effect."""
+        now_us = self._clock.reading_us()
+        if await self._replica.read(lambda state: restores.needs_format_10(state, action, now_us)):
+            raise NotCommitted(upgrade_advice(DataFormat.V10))
 
     async def _check_against_result(
         self, what: str, action: object, timeout_s: float

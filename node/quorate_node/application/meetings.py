@@ -405,7 +405,7 @@ def find_roll_call(state: Elections, name: str) -> _RollCall:
     is_roll_call = holds(election, ContestBox) and election.box.terms.roll_call
     if not is_roll_call and state.meetings.of_vote(name) is None:
         raise Refusal(grpc.StatusCode.NOT_FOUND, "no meeting has a vote of that name")
-    if not holds(election, ContestBox) or not election.box.closed:
+    if not holds(election, ContestBox) or not election.box.closed or state.is_held(election):
         return _RollCall((), SortedView[bytes](), frozenset())
     on_paper = frozenset(mark.member for mark in election.marks.values())
     return _RollCall(election.questions, election.box.roll_call.freeze(), on_paper)
@@ -446,6 +446,7 @@ def vote_message(state: Elections, vote: Vote) -> pb.MeetingVote:
     message.state = _vote_state(state, election)
     message.ballots = election.voted.voters
     message.deleted = vote.is_deleted
+    message.held = state.is_held(election)
     if (paper := election.paper) is not None:
         message.takes_paper = True
         message.awaits_paper = paper.is_awaited

@@ -80,7 +80,7 @@ from quorate_replication.state.commands.election_sets import announced_parts
 from quorate_replication.state.commands.electorates import elections_of
 from quorate_replication.state.commands.erasure import has_erased_ballot
 from quorate_replication.state.commands.sealed_ballots import may_vote
-from quorate_replication.state.election import Election, Restore, holds
+from quorate_replication.state.election import Election, Hold, Restore, holds
 from quorate_replication.state.election_sets import ElectionSet
 from quorate_replication.state.paper import PaperTotals
 from quorate_replication.state.roll.voters import Voter, is_listed
@@ -199,6 +199,10 @@ class ElectionView:
     """What officers have changed since the announcement. None in lists."""
     restore: Restore | None = None
     """The restore from a backup that affected it, if any."""
+    is_held: bool = False
+    """Whether that restore keeps it from being counted, until an officer acts."""
+    lacking: Headcount | None = None
+    """Everybody without a ballot, if it was held and then published."""
     vote_draft: bytes = b""
     """The draft of a meeting's secret vote. It has the title: the definition has only the name."""
     paper: PaperTotals | None = None
@@ -340,6 +344,8 @@ def view_of(state: Elections, election: Election) -> ElectionView:
         awaits_paper=election.awaits_paper,
         has_uncounted_paper=election.has_uncounted_paper,
         restore=election.restore,
+        is_held=state.is_held(election),
+        lacking=election.lacking if election.hold is Hold.INCOMPLETE else None,
         deadline_us=min(election.deadline_us, limits.LATEST_US),
         all_voted=have_all_voted(state, election),
     )
@@ -718,6 +724,8 @@ class ResultQueries:
         if view.awaits_paper:
             waits_for = f"officers enter the paper ballots, until {format_time(view.deadline_us)}"
             return ResultLookup(Stage.AWAITS_PAPER, view, waits_for=waits_for)
+        if view.is_held:
+            return ResultLookup(Stage.UNPUBLISHED, view, waits_for=_describe_hold(view))
 
         if view.box.counts:  # a course election, which is counted as the ballots arrive
             return ResultLookup(Stage.AVAILABLE, view, view.box.counts, _course_result(view))
@@ -768,7 +776,7 @@ class ResultQueries:
         if view is None or not lookup.result or lookup.write_ins:
             return False
 
-        doubts = Doubts()
+        doubts = Doubts(lost=view.lacking or Headcount())
         if view.paper is not None and view.has_uncounted_paper:
             uncounted = Headcount(view.paper.marks - view.paper.ballots, view.missing_weight or 0)
             doubts = replace(doubts, papers=uncounted)
@@ -899,9 +907,14 @@ class ResultQueries:
             return self._clock_us() >= view.end_us
         if view.awaits_paper:
             return self._clock_us() >= view.deadline_us
-        if view.box.counted or view.annulled_because:
+        if view.box.counted or view.annulled_because or view.is_held:
             return False
         return bool(view.box.definition)  # only a plain election waits for the nodes' count
+
+
+def _describe_hold(view: ElectionView) -> str:
+    choices = "publish it, or annul and repeat it" if view.meeting else "reopen or publish it"
+    return f"it is held, because a restore may have lost ballots; an officer has to {choices}"
 
 
 def _course_result(view: ElectionView) -> bytes:

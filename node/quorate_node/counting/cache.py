@@ -77,7 +77,7 @@ class ResultCache:
         """Count every finished election, until cancelled."""
         while True:
             since = self._replica.changes
-            uncounted = await self._replica.read(lambda state: list(state.uncounted))
+            uncounted = await self._replica.read(_list_uncounted)
             for name in uncounted:
                 await self._commit_hash(name)
             await wait_for_change(self._replica, since, RETRY_S if uncounted else None)
@@ -124,12 +124,17 @@ def _stop_on_mismatch(name: str) -> None:
     )
 
 
+def _list_uncounted(state: Elections) -> list[str]:
+    """Return the names of the elections to count. One that a restore holds must wait."""
+    return [name for name in state.uncounted if not state.is_held(state.elections[name])]
+
+
 def _freeze(state: Elections, name: str) -> _FrozenElection | None:
-    """Return a copy of an election to count, or None if it is unknown, sealed, annulled or open."""
+    """Return a copy of an election, unless it is unknown, sealed, annulled, open or held."""
     election = state.elections.get(name)
     if not holds(election, ContestBox) or election.annulled_because:
         return None
-    if not election.box.closed:
+    if not election.box.closed or state.is_held(election):
         return None
     facts = state.count_facts(election)
     return _FrozenElection(election.request_id, election.box.copy(), facts, election.deletion)

@@ -70,6 +70,8 @@ def election_message(view: ElectionView, *, officer: bool = False) -> pb.Electio
         members_only=view.members_only,
         corrections=_corrections_message(view.corrections),
         restore=None if view.restore is None else _restore_message(view.restore),
+        held=view.is_held,
+        incomplete=view.lacking is not None,
     )
     # Only an officer's election has a title. A plain one has `definition`, a sealed one its hash.
     if view.box.definition or view.box.e:
@@ -97,7 +99,7 @@ def election_message(view: ElectionView, *, officer: bool = False) -> pb.Electio
 
     # While voting goes on, only officers see the turnout, unless the definition makes it public.
     is_turnout_public = bool(view.box.definition) and view.terms.turnout == "everyone"
-    shows_turnout = officer or is_turnout_public or view.is_over
+    shows_turnout = officer or is_turnout_public or (view.is_over and not view.is_held)
     if shows_turnout and not view.annulled_because and view.eligible is not None:
         election.turnout.CopyFrom(_turnout_message(view, view.eligible))
     if view.paper is not None:

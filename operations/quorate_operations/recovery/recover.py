@@ -9,7 +9,6 @@ Rule 2: nothing is deleted. The nodes' folders are moved aside, and new ones are
 A failure before that changes nothing.
 Rule 3: every node starts from the same state, including the one whose disk it came from.
 Rule 4: if acknowledged changes may be lost, desks report it as a restore to that disk's last write.
-During an upgrade they do not, since the older nodes could not read that state.
 
 `restore` uses a backup. The new cluster has the same roll, elections and results, but its own id,
 CA and secret. Its nodes never talk to the old ones, and no voter's signature or token is valid in
@@ -159,7 +158,7 @@ def _write_state(file: Path, survey: Survey, data_format: int) -> str:
     if (output["index"], output["term"]) != (best.index, best.term):
         raise LocalError(f"{best.data} has changed meanwhile: run the command again")
     contents = best.contents
-    if survey.may_lose_data and contents and contents.newest_time and contents.takes_restores:
+    if survey.may_lose_data and contents and contents.newest_time:
         batch = new_batch(data_format)
         note_restore(batch, contents.newest_time)  # rule 4
         file.write_bytes(apply_batch(batch, file.read_bytes()))
@@ -277,7 +276,7 @@ class Restored:
 
     @property
     def cut_short(self) -> tuple[str, ...]:
-        """The plain elections that have ended since the backup, and close with only its ballots."""
+        """The plain elections that have ended since the backup, and so may lack ballots."""
         return () if self.open_until else self._ending_before(datetime.now(UTC))
 
     def _ending_before(self, limit: datetime) -> tuple[str, ...]:

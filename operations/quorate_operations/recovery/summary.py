@@ -12,7 +12,6 @@ from datetime import datetime
 from typing import Any, NamedTuple
 
 from quorate_client import Backup, LocalError
-from quorate_common.data_format import DataFormat
 from quorate_operations.processes.process_table import contents_command
 from quorate_record.formats.definition import Definition
 
@@ -67,8 +66,6 @@ class StateSummary:
     """The revision of the officers' store, or 0 if no desk has shared one."""
     recovery_key: bytes = b""
     """The office's key, encrypted to `backup.pub`."""
-    takes_restores: bool = False
-    """Whether every member's version can read a state that notes a restore."""
     data_format: int = 0
     """The format that the cluster had enabled, or 0 if the state does not record it."""
 
@@ -92,7 +89,6 @@ def parse_summary(table: Mapping[str, Any]) -> StateSummary:
         voters=table["voters"],
         names=table["names"],
         rights=table["rights"],
-        takes_restores=table["data_format"] >= DataFormat.V6,
         data_format=table["data_format"],
         office_revision=table["office"]["revision"],
         recovery_key=bytes.fromhex(table["office"]["recovery_key"]),

@@ -166,7 +166,7 @@ class _GetResultsOutcomeEnumTypeWrapper(_enum_type_wrapper._EnumTypeWrapper[_Get
     GET_RESULTS_OUTCOME_COUNTING: _GetResultsOutcome.ValueType  # 5
     """ask again in a moment"""
     GET_RESULTS_OUTCOME_NOT_PUBLISHED: _GetResultsOutcome.ValueType  # 6
-    """an officer has to publish them"""
+    """an officer has to publish them; `waits_for` is set if it is `held`"""
     GET_RESULTS_OUTCOME_BEING_OPENED: _GetResultsOutcome.ValueType  # 7
     """of sealed elections: `waits_for` says who has to do what"""
     GET_RESULTS_OUTCOME_AWAITS_PAPER: _GetResultsOutcome.ValueType  # 8
@@ -183,7 +183,7 @@ GET_RESULTS_OUTCOME_ELECTION_ANNULLED: GetResultsOutcome.ValueType  # 4
 GET_RESULTS_OUTCOME_COUNTING: GetResultsOutcome.ValueType  # 5
 """ask again in a moment"""
 GET_RESULTS_OUTCOME_NOT_PUBLISHED: GetResultsOutcome.ValueType  # 6
-"""an officer has to publish them"""
+"""an officer has to publish them; `waits_for` is set if it is `held`"""
 GET_RESULTS_OUTCOME_BEING_OPENED: GetResultsOutcome.ValueType  # 7
 """of sealed elections: `waits_for` says who has to do what"""
 GET_RESULTS_OUTCOME_AWAITS_PAPER: GetResultsOutcome.ValueType  # 8
@@ -343,6 +343,8 @@ class Election(_message.Message):
     ALL_VOTED_FIELD_NUMBER: _builtins.int
     IS_DECISION_FIELD_NUMBER: _builtins.int
     PART_OF_FIELD_NUMBER: _builtins.int
+    HELD_FIELD_NUMBER: _builtins.int
+    INCOMPLETE_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     creator: _builtins.str
     state: Global___ElectionState.ValueType
@@ -372,6 +374,14 @@ class Election(_message.Message):
     """a roll call among named voters; see ListDecisions"""
     part_of: _builtins.str
     """the name of the set that it belongs to; see GetSet"""
+    held: _builtins.bool
+    """It ended before an officer had dealt with its `restore`. It is CLOSED and not counted, until an officer reopens,
+    publishes or annuls it.
+    """
+    incomplete: _builtins.bool
+    """It was held and then published. Each eligible voter without a ballot may have cast one that was lost, which can
+    leave a question undecided.
+    """
     @_builtins.property
     def groups(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]: ...
     @_builtins.property
@@ -464,10 +474,12 @@ class Election(_message.Message):
         all_voted: _builtins.bool = ...,
         is_decision: _builtins.bool = ...,
         part_of: _builtins.str = ...,
+        held: _builtins.bool = ...,
+        incomplete: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["announce_time", b"announce_time", "corrections", b"corrections", "delete_time", b"delete_time", "end_time", b"end_time", "expire_time", b"expire_time", "finish_time", b"finish_time", "open_time", b"open_time", "paper", b"paper", "restore", b"restore", "turnout", b"turnout"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["all_voted", b"all_voted", "announce_time", b"announce_time", "annulled_because", b"annulled_because", "choices", b"choices", "close_when_all_voted", b"close_when_all_voted", "corrections", b"corrections", "creator", b"creator", "definition_hash", b"definition_hash", "delete_time", b"delete_time", "electorate", b"electorate", "end_time", b"end_time", "expire_time", b"expire_time", "finish_time", b"finish_time", "groups", b"groups", "is_decision", b"is_decision", "meeting", b"meeting", "members_only", b"members_only", "name", b"name", "named_voters", b"named_voters", "open_time", b"open_time", "paper", b"paper", "part_of", b"part_of", "restore", b"restore", "roll_call", b"roll_call", "sealed", b"sealed", "state", b"state", "title", b"title", "turnout", b"turnout", "warning_codes", b"warning_codes", "warnings", b"warnings", "withdrawn", b"withdrawn"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["all_voted", b"all_voted", "announce_time", b"announce_time", "annulled_because", b"annulled_because", "choices", b"choices", "close_when_all_voted", b"close_when_all_voted", "corrections", b"corrections", "creator", b"creator", "definition_hash", b"definition_hash", "delete_time", b"delete_time", "electorate", b"electorate", "end_time", b"end_time", "expire_time", b"expire_time", "finish_time", b"finish_time", "groups", b"groups", "held", b"held", "incomplete", b"incomplete", "is_decision", b"is_decision", "meeting", b"meeting", "members_only", b"members_only", "name", b"name", "named_voters", b"named_voters", "open_time", b"open_time", "paper", b"paper", "part_of", b"part_of", "restore", b"restore", "roll_call", b"roll_call", "sealed", b"sealed", "state", b"state", "title", b"title", "turnout", b"turnout", "warning_codes", b"warning_codes", "warnings", b"warnings", "withdrawn", b"withdrawn"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

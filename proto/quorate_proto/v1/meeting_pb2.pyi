@@ -541,6 +541,7 @@ class MeetingVote(_message.Message):
     PAPER_BALLOTS_FIELD_NUMBER: _builtins.int
     AWAITS_PAPER_FIELD_NUMBER: _builtins.int
     HANDS_TIME_FIELD_NUMBER: _builtins.int
+    HELD_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     """of its election"""
     draft: _builtins.bytes
@@ -558,6 +559,8 @@ class MeetingVote(_message.Message):
     paper_marks: _builtins.int
     paper_ballots: _builtins.int
     awaits_paper: _builtins.bool
+    held: _builtins.bool
+    """as in Election"""
     @_builtins.property
     def open_time(self) -> _timestamp_pb2.Timestamp: ...
     @_builtins.property
@@ -583,10 +586,11 @@ class MeetingVote(_message.Message):
         paper_ballots: _builtins.int = ...,
         awaits_paper: _builtins.bool = ...,
         hands_time: _timestamp_pb2.Timestamp | None = ...,
+        held: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["close_time", b"close_time", "hands_time", b"hands_time", "open_time", b"open_time"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["awaits_paper", b"awaits_paper", "ballots", b"ballots", "close_time", b"close_time", "deleted", b"deleted", "draft", b"draft", "hands_time", b"hands_time", "name", b"name", "open_time", b"open_time", "paper_ballots", b"paper_ballots", "paper_marks", b"paper_marks", "presence", b"presence", "sealed", b"sealed", "state", b"state", "takes_paper", b"takes_paper"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["awaits_paper", b"awaits_paper", "ballots", b"ballots", "close_time", b"close_time", "deleted", b"deleted", "draft", b"draft", "hands_time", b"hands_time", "held", b"held", "name", b"name", "open_time", b"open_time", "paper_ballots", b"paper_ballots", "paper_marks", b"paper_marks", "presence", b"presence", "sealed", b"sealed", "state", b"state", "takes_paper", b"takes_paper"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -152,6 +152,8 @@ class _ActOutcomeEnumTypeWrapper(_enum_type_wrapper._EnumTypeWrapper[_ActOutcome
     """confirm, delete: write-ins could change the result, so review them first"""
     ACT_OUTCOME_WRITE_INS_REVIEWED: _ActOutcome.ValueType  # 101
     """by another action, which stands"""
+    ACT_OUTCOME_NOT_HELD: _ActOutcome.ValueType  # 110
+    """reopen: the election is not `held`, or it is a meeting's vote"""
 
 class ActOutcome(_ActOutcome, metaclass=_ActOutcomeEnumTypeWrapper): ...
 
@@ -282,6 +284,8 @@ ACT_OUTCOME_AWAITS_WRITE_INS: ActOutcome.ValueType  # 100
 """confirm, delete: write-ins could change the result, so review them first"""
 ACT_OUTCOME_WRITE_INS_REVIEWED: ActOutcome.ValueType  # 101
 """by another action, which stands"""
+ACT_OUTCOME_NOT_HELD: ActOutcome.ValueType  # 110
+"""reopen: the election is not `held`, or it is a meeting's vote"""
 Global___ActOutcome: _TypeAlias = ActOutcome  # noqa: Y015
 
 @_typing.final

@@ -115,7 +115,8 @@ class OfficeServiceServicer:
         close      {"name"}                                           Ends an election now, if its definition has
         "close_by_hand".
         publish    {"name"}                                           Publishes a result, if the definition has
-        "publish_by_hand".
+        "publish_by_hand". From data format 10 on, also
+        that of an election that is `held`.
         annul      {"name", "reason": 1 to 500 bytes}                 Withdraws an election. Before its first ballot
         it is removed, and its name is
         free; after, it is annulled: its ballots are
@@ -158,6 +159,9 @@ class OfficeServiceServicer:
         This one needs data format 6 too.
         restore-done  {"restored": time}                              States that the restores up to the one with this
         `restore_time` are dealt with.
+
+        This one needs data format 10.
+        reopen     {"ends": time, "name"}                             Lets an election that is `held` take ballots again.
 
         This one needs data format 8.
         clock-back {}                                                 Sets the cluster clock back to what a majority of

@@ -16,13 +16,15 @@ everybody who was entitled at any time while it was open:
 Rule 1: a name counts once, however often it leaves and returns, as it has only one ballot.
 Rule 2: a voter counts with the greatest weight that they had while entitled, so the ballots never
         weigh more than the eligible voters.
-Rule 3: after the end, the number of eligible voters never changes.
+Rule 3: after the end, the number of eligible voters never changes, unless a restore holds the
+        election; see `commands/restores.py`.
 
 In a meeting's vote, the opening fixes the eligible voters instead; see `commands/meetings.py`.
 """
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
+from enum import IntEnum
 from typing import Generic, NamedTuple, Self, TypeGuard
 
 from typing_extensions import TypeVar
@@ -143,6 +145,18 @@ class Restore(NamedTuple):
         return cls(record.to_us, record.at_us)
 
 
+class Hold(IntEnum):
+    """What a restore means for a result, from format 10 on; see `commands/restores.py`."""
+
+    NONE = 0
+    DUE = 1
+    """It is held from its end on."""
+    LIFTED = 2
+    """An officer has reopened it, or dealt with the restore before its end."""
+    INCOMPLETE = 3
+    """An officer has published it, although it may lack ballots."""
+
+
 @dataclass(slots=True)
 class Corrections:
     """What officers have changed since the announcement, apart from the end.
@@ -247,6 +261,7 @@ class Election(Generic[Box_co]):
     """The number of ballots that `participation` lacks: unsealed papers, or raised hands."""
     restore: Restore | None = None
     """The latest restore that may have lost some of its ballots."""
+    hold: Hold = Hold.NONE
     reached_us: int = 0
     """0 unless an officer has set the cluster clock back. Then it is the latest milestone, such as
     the opening or the end, that the election had passed by then. Milestones up to this time stay
@@ -338,6 +353,15 @@ class Election(Generic[Box_co]):
         return paper.closed_us >= self.deadline_us
 
     @property
+    def lacking(self) -> Headcount:
+        """Everybody without a ballot, if it was published although a restore may have lost some."""
+        if self.hold is not Hold.INCOMPLETE or self.eligible is None or self.eligible.final is None:
+            return Headcount()
+        eligible = self.eligible.final
+        voted = self.voted
+        return Headcount(eligible.voters - voted.voters, eligible.weight - voted.weight)
+
+    @property
     def awaits_paper(self) -> bool:
         """Whether online voting is over, and it still takes marks and papers."""
         return self.paper is not None and self.paper.is_awaited
@@ -372,7 +396,7 @@ class Election(Generic[Box_co]):
         return number if entitled is None else entitled.voters.get(number, number)
 
     def is_closed(self, cluster_us: int) -> bool:
-        """Return whether online voting is over by the cluster clock. It never reopens."""
+        """Return whether online voting is over by the cluster clock. Only a held one reopens."""
         if self.born_closed or self.annulled_because or cluster_us >= self.end_us:
             return True
         return self.box.closed or self.awaits_paper or self._had_reached(self.end_us)

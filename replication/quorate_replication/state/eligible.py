@@ -81,6 +81,22 @@ class EligibleTracker:
         """Note that an election was closed or annulled, perhaps before its end."""
         self._ends.add(NEVER_US, name)  # a time that has passed, so the next `settle` looks at it
 
+    def restart(self, election: Election) -> None:
+        """Let a mutable election's count follow its voters again, until it is closed."""
+        before = self.size(election)
+        eligible = Eligible()
+        election.eligible = eligible
+        if not election.electorate_id:
+            self._count_departed_voters(election, eligible)
+            # The end has forgotten who left without voting. They stay counted, as a number.
+            after = self.size(election)
+            eligible.surplus = Headcount(
+                eligible.surplus.voters + max(0, before.voters - after.voters),
+                eligible.surplus.weight + max(0, before.weight - after.weight),
+            )
+        self.watch(election)
+        self.ended(election.name)
+
     def forget(self, name: str) -> None:
         """Stop following an election that was withdrawn."""
         self._missing.discard(name)

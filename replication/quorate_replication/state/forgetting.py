@@ -60,6 +60,13 @@ class Forgetting:
             self.recorded += self._shares.get(election.name, 0)
             self.watch(election)
 
+    def reopened(self, name: str) -> None:
+        """Move an election's share to the stored part, since an open one has none (rule 1)."""
+        self.settle()
+        share = self._shares.pop(name, 0)
+        self._computed -= share
+        self.recorded += share
+
     def watch(self, election: Election) -> None:
         """Have `settle` compute an unsealed election's share at its end, or now if it is closed.
 

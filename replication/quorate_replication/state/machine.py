@@ -98,6 +98,8 @@ class Elections(StateStore):
         """Apply a new cluster configuration. Its voting members drive the cluster clock."""
         self.cluster_config = config
         self.version = object()
+        if config.format >= DataFormat.V10:
+            restores.store_holds(self)
         self.clock.set_members(config.voters)
         self._close_due()
 
@@ -202,7 +204,7 @@ class Elections(StateStore):
             case "hold_election" if batch.version >= DataFormat.V6:
                 return restored.hold(self, command.hold_election)
             case "note_restore" if batch.version >= DataFormat.V6:
-                return restores.note(self, command.note_restore)
+                return restores.note(self, command.note_restore, batch.version)
             case _:
                 return Outcome.MALFORMED
 
@@ -300,7 +302,7 @@ class Elections(StateStore):
             return Outcome.ELECTION_NOT_FOUND
         if election.annulled_because:
             return Outcome.ELECTION_ANNULLED
-        if not election.box.closed:
+        if not election.box.closed or self.may_reopen(election):
             return Outcome.ELECTION_OPEN
         if len(command.digest) != DIGEST_BYTES:
             return Outcome.MALFORMED

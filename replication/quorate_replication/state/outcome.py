@@ -173,6 +173,9 @@ class Outcome(enum.IntEnum):
     AWAITS_WRITE_INS = 150
     WRITE_INS_REVIEWED = 151
 
+    NOT_HELD = 160
+    """Reopening: no restore holds the election, or it is a meeting's vote."""
+
     # The officers' store. `quorate/v1/store.proto` explains each.
     LEASE_NOT_HELD = 120
     REVISION_DIFFERS = 121

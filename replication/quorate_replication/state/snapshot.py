@@ -41,7 +41,14 @@ from quorate_replication.state.ballot_box.simple import SimpleBox, pack_ballot_p
 from quorate_replication.state.clock import ClusterClock
 from quorate_replication.state.collections import SortedMap, SortedView
 from quorate_replication.state.commands.meetings import attach
-from quorate_replication.state.election import Corrections, Deletion, Election, Eligible, Restore
+from quorate_replication.state.election import (
+    Corrections,
+    Deletion,
+    Election,
+    Eligible,
+    Hold,
+    Restore,
+)
 from quorate_replication.state.election_sets import ElectionSet
 from quorate_replication.state.limits import (
     PARTICIPANTS_PER_RECORD,
@@ -356,6 +363,7 @@ class SnapshotLoader:
             paper=Paper.load(record.paper) if record.HasField("paper") else None,
             entered=record.entered,
             restore=Restore.load(record.restore) if record.HasField("restore") else None,
+            hold=_parse_or_refuse(Hold, record.hold),
             reached_us=record.reached_us,
         )
         self.state.add_election(self._election)
@@ -775,6 +783,7 @@ def _election_record(election: Election) -> pb.ElectionState:
         paper=None if election.paper is None else election.paper.save(),
         entered=election.entered,
         restore=None if election.restore is None else election.restore.save(),
+        hold=election.hold,
         reached_us=election.reached_us,
     )
     election.box.save(record)

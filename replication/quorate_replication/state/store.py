@@ -26,7 +26,7 @@ from quorate_replication.state.collections import (
     SortedView,
     paginate,
 )
-from quorate_replication.state.election import Box_co, Deletion, Election, Restore, holds
+from quorate_replication.state.election import Box_co, Deletion, Election, Hold, Restore, holds
 from quorate_replication.state.election_sets import ElectionSet, ElectionSets
 from quorate_replication.state.electorates import Electorates, FrozenElectorate
 from quorate_replication.state.eligible import EligibleTracker
@@ -257,24 +257,39 @@ class StateStore:
         election = self.mutable(election)
         if election.paper is not None:
             election.paper.is_awaited = True
-        if holds(election, ContestBox):
+        if holds(election, ContestBox) and election.hold is not Hold.DUE:
             election.box.forget_answers()
         self.end_moved(election)
         self.eligible.ended(election.name)
         return True
 
     def close_contest(self, election: Election[ContestBox], at_us: int) -> None:
-        """Close an election for good, and forget who answered what."""
+        """Close an election. Forget who answered what, unless it may be reopened."""
         election = self.mutable(election)
         election.stop_paper(at_us)
-        election.box.close()
+        election.box.closed = True
+        if election.hold is not Hold.DUE:
+            election.box.forget_answers()
         self.forgetting.watch(election)
         self.eligible.ended(election.name)
         self._queue_for_count(election)
 
+    def reopen_contest(self, election: Election[ContestBox]) -> None:
+        """Let a held election take ballots again. It must be mutable, and have its new end."""
+        election.box.closed = False
+        election.late = SortedMap[tuple[bytes, ...]]()
+        election.late_extensions = ()
+        if election.paper is not None:
+            election.paper.is_awaited = False
+            election.paper.closed_us = 0
+        self.uncounted.pop(election.name, None)
+        self.forgetting.reopened(election.name)
+        self.eligible.restart(election)
+        self.end_moved(election)
+
     def record_result(self, election: Election[ContestBox], digest: bytes) -> None:
         """Store the digest of an election's result."""
-        self.mutable(election).box.record(digest)
+        self.mutable(election).box.record(digest, is_released=election.hold is Hold.INCOMPLETE)
         self.uncounted.pop(election.name, None)
 
     def annul(self, election: Election, reason: str) -> None:
@@ -456,6 +471,36 @@ class StateStore:
     def is_over(self, election: Election) -> bool:
         """Return whether an election takes no more ballots, not even on paper."""
         return election.is_over(self.clock.now_us)
+
+    def is_held(self, election: Election) -> bool:
+        """Return whether a restore keeps an election from being counted, until an officer acts.
+
+        `commands/restores.py` has the rules.
+        """
+        restore = election.restore
+        if restore is None or not holds(election, ContestBox) or not self.is_exposed(election):
+            return False
+        if election.annulled_because or election.box.result or not self.is_closed(election):
+            return False
+        if election.end_us <= restore.to_us:  # only papers can be lost, unless tellers entered all
+            return election.paper is not None and election.paper.closed_us >= election.deadline_us
+        terms = election.box.terms
+        if terms.close_when_all_voted and not terms.revote:
+            return election.voted.voters < self.eligible.size(election).voters
+        return True
+
+    def is_exposed(self, election: Election) -> bool:
+        """Return whether an election may have lost ballots, and no officer has dealt with that."""
+        if election.hold is Hold.NONE:  # a restore before format 10 leaves it so
+            return election.restore in self.restores
+        return election.hold is Hold.DUE
+
+    def may_reopen(self, election: Election) -> bool:
+        """Return whether an election is held, as far as commands of any format may know that.
+
+        Before format 10, a hold is only the nodes' refusal to count, and changes no outcome.
+        """
+        return election.hold is Hold.DUE and self.is_held(election)
 
     def count_facts(self, election: Election[ContestBox]) -> CountFacts:
         """Return what an election's count needs besides its box. The close fixes all of it."""

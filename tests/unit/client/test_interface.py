@@ -103,6 +103,7 @@ ARGUMENTS: dict[str, tuple[tuple[object, ...], dict[str, object]]] = {
     "get_draft": (("lunch",), {}),
     "announce_election": (("lunch", LUNCH), {}),
     "extend_as_officer": (("lunch",), {"end_time": datetime.now(UTC)}),
+    "reopen_election": (("lunch",), {"end_time": datetime.now(UTC)}),
     "close_election": (("lunch",), {}),
     "publish_results": (("lunch",), {}),
     "annul_election": (("lunch",), {"reason": "a slip"}),

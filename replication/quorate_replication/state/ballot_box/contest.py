@@ -9,7 +9,7 @@ A roll call is a vote that records how each member voted.
 Rule 1: a profile counts how often each answer to a question was given. Its order reveals nothing
 about who gave which.
 Rule 2: who answered what is kept only if voters may vote again, and only until online voting
-ends. A roll call keeps it by the member's number, until the ballots are deleted.
+ends for good. A roll call keeps it by the member's number, until the ballots are deleted.
 Rule 3: no candidate withdraws after the close, so every count of a closed box has the same input.
 """
 
@@ -201,7 +201,10 @@ class ContestBox:
         return self.weight
 
     def may_revote(self, voter: str) -> bool:
-        return self.terms.revote and len(self.replaced.get(voter, ())) < limits.MAX_REPLACED_BALLOTS
+        # A box that was closed before format 10 and reopened cannot take an earlier ballot out.
+        if not self.terms.revote or voter not in self.answers:
+            return False
+        return len(self.replaced.get(voter, ())) < limits.MAX_REPLACED_BALLOTS
 
     def was_replaced(self, voter: str, request_id: bytes) -> bool:
         return request_id in self.replaced.get(voter, ())
@@ -272,10 +275,10 @@ class ContestBox:
                 profiles.append({answer.encode("latin-1"): votes for answer, votes in entries})
         return profiles
 
-    def record(self, digest: bytes) -> None:
-        """Store the result's digest, and publish it unless an officer must do that."""
+    def record(self, digest: bytes, *, is_released: bool) -> None:
+        """Store the result's digest, and publish it unless an officer has yet to release it."""
         self.result = digest
-        self.published = not self.terms.publish_by_hand
+        self.published = is_released or not self.terms.publish_by_hand
 
     def forget_answers(self) -> None:
         """Forget who answered what, once nobody can vote again."""

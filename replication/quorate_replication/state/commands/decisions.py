@@ -9,7 +9,7 @@ Rule 3: an unsealed motion is counted again here, to see that it is tied. That i
 has at most five distinct answers. For a sealed motion the state has only the outcome's hash, so the
 proposing node checks the tie, and so does every audit.
 Rule 4: a tie takes no casting vote if a sealed ballot was withheld from the count, or a paper was
-not counted in time, since that ballot might have broken the tie.
+not counted in time, or a restore may have lost a ballot. That ballot might have broken the tie.
 Rule 5: write-ins are reviewed once, after the committed count, which never changes. The proposing
 node has checked the results that the review states.
 
@@ -105,6 +105,8 @@ def may_break_ties(election: Election, version: int) -> bool:
 
     `version` is the data format. The rule applies from format 7 on.
     """
+    if election.lacking.voters:
+        return False
     return version < DataFormat.V7 or not election.has_uncounted_paper
 
 

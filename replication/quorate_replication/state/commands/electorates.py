@@ -13,7 +13,8 @@ election, a latecomer must have the weight of an existing class.
 Rule 3: an entry keeps its keys while a ballot depends on them: until the close, or the board.
 Rule 4: a meeting's electorate follows the member list, and a `Change` brings a removed entry back.
 But it takes only additions and new keys while a secret vote has no board.
-Rule 5: nothing changes after the end.
+Rule 5: nothing changes after the end. While a restore holds an election, officers can still repeat
+the corrections that were lost.
 Rule 6: only a meeting has guests, whose weight is 1. No entry gets the key of a mark for paper.
 """
 
@@ -60,7 +61,8 @@ def can_change(state: StateStore, electorate: Electorate, reading_us: int = 0) -
     meeting = state.meetings.get(electorate.name)
     if meeting is not None:
         return meeting.stage is not Stage.ENDED
-    return state.elections[electorate.name].accepts_at(state.clock.now_us, reading_us)
+    election = state.elections[electorate.name]
+    return election.accepts_at(state.clock.now_us, reading_us) or state.may_reopen(election)
 
 
 def find_code(state: StateStore, lookup: bytes) -> tuple[Electorate, Voter] | None:
@@ -86,7 +88,7 @@ class _Rules:
         self._unfinished = [
             election
             for election in elections
-            if awaits_board(election) or not state.is_over(election)
+            if awaits_board(election) or not state.is_over(election) or state.may_reopen(election)
         ]
         """The elections whose ballots still depend on the entries' keys (rule 3)."""
         self._is_frozen = self._election is not None or any(map(awaits_board, elections))
@@ -254,7 +256,7 @@ def _count_corrections(state: StateStore, electorate: Electorate, changes: Seque
     A meeting's vote has no latecomers, because its opening has fixed who may vote.
     """
     for election in elections_of(state, electorate):
-        if state.is_over(election):
+        if state.is_over(election) and not state.may_reopen(election):
             continue
         corrections = state.mutable(election).corrections
         for change in changes:

@@ -151,7 +151,11 @@ def _maps_by_voter(election: Election) -> Iterator[SortedMap[Any]]:
 def obstacles(state: StateStore, voter: Voter, reading_us: int) -> Iterator[Obstacle]:
     """Yield each reason why a person cannot be erased yet. `reading_us` is the proposer's clock."""
     now_us = max(state.clock.now_us, reading_us)
-    running = [election for election in state.elections.values() if not state.is_over(election)]
+    running = [
+        election
+        for election in state.elections.values()
+        if not state.is_over(election) or state.may_reopen(election)
+    ]
     for election in running:
         # A ballot that was rejected as late counts too: its id is kept under the name, so that a
         # repeat of it is rejected again.

@@ -31,6 +31,7 @@ from quorate_record.action_types import (
     CountPapers,
     ElectionAction,
     Extend,
+    Publish,
     PutDraft,
     PutMeeting,
     PutVote,
@@ -125,7 +126,7 @@ def _answer_repeat(state: StateStore, act: pb.Act) -> Outcome:
 
 _NEVER_SHARED = frozenset(
     {"draft", "notice", "remark", "disclose", "drop-electorate", "restore-done", "write-ins"}
-    | {"meeting-show", "meeting-code", "meeting-hands", "set", "set-give-up"}
+    | {"meeting-show", "meeting-code", "meeting-hands", "set", "set-give-up", "reopen"}
 )
 """The actions that stay out of every election's record, from format 6 on."""
 _IN_MEETING_CHAIN = frozenset({"meeting", "meeting-open", "meeting-proxy", "meeting-revoke"})
@@ -378,8 +379,12 @@ def _close(state: StateStore, election: Election, _: Close, __: pb.Act, batch: p
     return Outcome.ACCEPTED
 
 
-def _publish(state: StateStore, election: Election, *_: object) -> Outcome:
-    """Publish a counted result that the definition holds back for an officer."""
+def _publish(
+    state: StateStore, election: Election, _: Publish, __: pb.Act, batch: pb.Batch
+) -> Outcome:
+    """Publish a result that the definition or a restore holds back for an officer."""
+    if batch.version >= DataFormat.V10 and holds(election, ContestBox) and state.is_held(election):
+        return restores.publish(state, election)
     if not holds(election, ContestBox) or not election.box.terms.publish_by_hand:
         return Outcome.NOT_BY_HAND
     if not election.box.result:
@@ -411,6 +416,7 @@ HANDLERS: Mapping[str, Handler[Any]] = {
     "erase": erasure.erase,
     "resume": restored.resume,
     "restore-done": restores.settle,
+    "reopen": _on_election(restores.reopen),
     "clock-back": clock_back.set_back,
     "withdraw-candidate": _on_election(decisions.withdraw_candidate),
     "casting-vote": _on_election(decisions.give_casting_vote),

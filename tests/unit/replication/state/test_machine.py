@@ -432,6 +432,7 @@ def test_the_numbers_of_all_outcomes_are_those_that_old_snapshots_hold() -> None
         "AWAITS_CASTING_VOTE": 102,
         "AWAITS_WRITE_INS": 150,
         "WRITE_INS_REVIEWED": 151,
+        "NOT_HELD": 160,
         "MEETING_NOT_ENDED": 103,
         "RESULT_TOO_LARGE": 104,
         "NOT_EXPIRED": 105,
