@@ -111,7 +111,7 @@ def read_roll_call(client: Client, name: str) -> RollCall | None:
 def _has_roll_call(election: Election) -> bool:
     if not election.roll_call or election.meeting:
         return False
-    return election.state in _CLOSED_STATES and not election.paper.awaited
+    return election.state in _CLOSED_STATES and not (election.paper.awaited or election.held)
 
 
 def _entry(voter: Voter | None, vote: RollCallVote | None) -> Entry:

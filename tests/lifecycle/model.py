@@ -94,7 +94,8 @@ class Election:
         id: names it in the story. `name` is the product's name for it.
         kind: plain, secret (the officer has the key) or trustees.
         counts_every_ballot: whether ballots of rare weights are counted, and not withheld.
-        stage: open, awaiting (its papers), closed, published, final or annulled.
+        stage: open, awaiting (its papers), held (after a restore), closed, published, final or
+            annulled.
         new_codes: the number of lasting codes that were replaced while it froze the roll.
         fixed: by member, who casts their ballot and its weight, as fixed at the opening.
             It is None if the right to vote follows the current roll.
@@ -109,7 +110,8 @@ class Election:
         withdrawn: the candidates who have withdrawn.
         paper_days: for how long after its end it takes papers. With 0, it takes none.
         marks: by member, the weight of each who votes on paper.
-        uncounted: the marks whose papers were not entered before the deadline.
+        uncounted: the marks whose papers were not entered before the deadline. If it was held and
+            then published, everybody without a ballot.
         late_marks: the number of marks that were made after online voting had ended.
         needs_making_up: the last restore may have lost ballots, and officers have yet to react.
         style: how the club writes shares, as one of `notation.STYLES`.
@@ -261,6 +263,11 @@ class Election:
         return member not in self.ballots and member not in self.marks
 
     @property
+    def next_deadline(self):
+        """When its voting ends, or else its waiting for papers."""
+        return self.ends + timedelta(days=0 if self.stage == "open" else self.paper_days)
+
+    @property
     def takes_marks(self):
         return self.stage in {"open", "awaiting"}
 
@@ -292,6 +299,17 @@ class Election:
         for paper in papers:
             self.ballots[paper.member] = paper.choice, paper.weight
         self.stage = "closed" if self.is_sealed else "published"
+
+    def publish_held(self, members):
+        """Publish it after a restore. Everybody without a ballot may have lost theirs."""
+        if self.fixed is None:
+            entitled = {member: member.weight for member in members if member.group in self.groups}
+        else:
+            entitled = {member: weight for member, (_, weight) in self.fixed.items()}
+        self.uncounted = {
+            member: weight for member, weight in entitled.items() if member not in self.ballots
+        }
+        self.stage = "published"
 
     def allows_new_code(self, person):
         return person not in self.ballots
@@ -633,6 +651,7 @@ class Club:
         """Continue from a backup. Later ballots are lost, so running sealed elections are annulled.
 
         With `open_until`, the open plain elections outside meetings last at least until then.
+        A plain election that has ended since the backup is held.
         """
         for election in self.elections:
             election.needs_making_up = election.takes_marks and not election.meeting
@@ -645,6 +664,8 @@ class Club:
                 election.ends = max(election.ends, open_until)
             if election.is_sealed and election.takes_marks:
                 election.stage = "annulled"
+            elif election.takes_marks and election.next_deadline <= now:
+                election.stage = "held"
             election.is_restored = True
         if self.meeting:
             self.meeting.has_key = False

@@ -32,7 +32,20 @@ STORIES = {
             Step("restore", seed=1, mishap="none"),
             Step("make_up", seed=2, mishap="none"),
         ],
-        ["10 days", "held again as repeat", "ballots in repeat"],
+        ["10 days", "is published", "held again as repeat", "ballots in repeat"],
+    ),
+    "an election that ended after its backup is held, and then reopened": (
+        [
+            found(seed=7, mishap="none"),
+            Step("announce", seed=36, mishap="none"),
+            Step("back_up", seed=1, mishap="none"),
+            Step("vote", seed=1, mishap="none"),
+            Step("pass_time", seed=1, mishap="none"),
+            Step("restore_and_reopen", seed=1, mishap="none"),
+            Step("vote", seed=2, mishap="none"),
+            Step("count", seed=1, mishap="none"),
+        ],
+        ["10 days", "is reopened", "should be"],
     ),
 }
 """The steps, and patterns for the events that they are kept for, in order."""

@@ -243,6 +243,8 @@ class World(ExitStack):
         if election.is_sealed:
             sealed_stage = self.sealed_stage(election)
             stage = _SEALED_STAGES.get(sealed_stage, sealed_stage)
+        if listing.held:
+            return "HELD"
         return "AWAITING" if listing.paper.awaited else stage
 
     # Mishaps

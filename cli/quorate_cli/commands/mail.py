@@ -93,7 +93,7 @@ def _add_sending_command(name: str, kind: Kind, description: str) -> None:
         mailer = options.mailer(may_ask=not dry_run)
         words = _given_words(mailer.words(election, kind), subject, text_from)
         request = Request(election, kind, again=again, words=words, fresh_codes=fresh_codes)
-        _send(settings, mailer, request, dry_run=dry_run, wait=wait, yes=yes)
+        send(settings, mailer, request, dry_run=dry_run, wait=wait, yes=yes)
 
     command.__doc__ = description
     app.command(name)(with_mail_options(command))
@@ -218,7 +218,7 @@ def resend(  # noqa: PLR0913 - its options
     with settings.client() as client:
         logins = [mailer.find_voter(client, name) for name in names]
     request = Request(election, resend=logins, resend_failed=not logins)
-    _send(settings, mailer, request, dry_run=dry_run, wait=False, yes=yes)
+    send(settings, mailer, request, dry_run=dry_run, wait=False, yes=yes)
 
 
 @app.command("test")
@@ -426,7 +426,7 @@ def forget(
     console.print_result({"election": election, "erased": had_mail}, line, as_json=settings.json)
 
 
-def _send(  # noqa: PLR0913 - the options
+def send(  # noqa: PLR0913 - the options
     settings: Settings, mailer: Mailer, request: Request, *, dry_run: bool, wait: bool, yes: bool
 ) -> None:
     """Show the plan, ask, send and report."""

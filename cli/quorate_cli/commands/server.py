@@ -365,7 +365,7 @@ def _loss_lines(restored: Restored) -> Iterator[str]:
     yield "All later ballots and changes are lost. Removed members and replaced codes work again."
     yield from sealed_lines(restored)
     for name in restored.cut_short:
-        yield f"{name} has ended since. To let members cast lost ballots again, add --more-time 2d"
+        yield f"{name} has ended since. If an officer opened it, it is held until they decide."
 
 
 @app.command()

@@ -102,11 +102,7 @@ def _open_election_line(election: ElectionSummary, now: datetime, *, sealed: boo
     if sealed:
         return f"{election.name}: {ballots}; sealed, so a restored cluster cannot finish it"
     if election.end_time <= now:
-        ended = (
-            f"ended {format_time(election.end_time)}, so a restored cluster closes it with these "
-            "ballots"
-        )
-        return f"{election.name}: {ballots}; {ended}"
+        return f"{election.name}: {ballots}; ended {format_time(election.end_time)}"
     return f"{election.name}: {ballots}; open until {format_time(election.end_time)}"
 
 
@@ -136,9 +132,9 @@ def cut_short_warnings(restored: Restored) -> list[str]:
         return []
     names = ", ".join(restored.cut_short[:_MAX_LISTED])
     warning = (
-        f"{names}: voting ended after the backup, so the result may lack ballots. To let members "
-        "cast them again, discard this cluster and restore again with --more-time 2d. Otherwise, "
-        'officers can choose "Hold it again" at the desk'
+        f"{names}: voting ended after the backup, so ballots may be lost. An officer's election "
+        "is held until an officer reopens or publishes it; see `quorate election restored`. One "
+        "that a voter created closes with the backup's ballots, unless you restore with --more-time"
     )
     return [warning]
 

@@ -387,6 +387,8 @@ def summary_json(election: Election) -> dict[str, object]:
     }
     if election.HasField("paper"):
         document["paper"] = _paper_json(election)
+    if election.held:
+        document["held"] = True
     if election.close_when_all_voted:
         document["all_voted"] = election.all_voted
     if election.part_of not in {"", election.name}:
@@ -414,6 +416,8 @@ def _optional_time(
 
 def ballots_state(election: Election) -> str:
     """Return the list's note on an election's ballots: awaited, deleted or expiring. Often ""."""
+    if election.held:
+        return "held after a restore"
     if election.paper.awaited:
         return "awaits paper"
     if election.HasField("delete_time"):
@@ -543,6 +547,8 @@ def _correction_rows(election: Election, unit: str) -> Iterator[tuple[str, str]]
     if election.HasField("restore"):
         lost_after = format_time(election.restore.data_time.ToDatetime(UTC))
         yield "restored", f"to {lost_after}; later ballots count only if they were cast again"
+    if election.held:
+        yield "held", "no result until an officer acts; see `quorate election restored`"
     if corrections.added:
         yield "added", f"{corrections.added:,} of at most {corrections.may_add:,} forgotten members"
     if corrections.rekeyed:
@@ -608,6 +614,8 @@ def _quorum_lines(details: ElectionDetails) -> Iterator[str]:
             state = "reached" if check.met else "not reached"
         elif details.election.paper.awaited:
             state = "waits for paper"
+        elif details.election.held or details.election.incomplete:
+            state = "depends on lost ballots"
         else:
             state = "depends on uncounted paper"
         figures = _quorum_figures(check, counted, WeightUnit(details.definition.weight_unit))

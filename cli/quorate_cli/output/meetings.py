@@ -113,6 +113,8 @@ def vote_state(meeting: Meeting, vote: MeetingVote) -> str:
     if not vote.draft.questions:
         return "no vote"
     words = ["waits for paper" if vote.awaits_paper else vote.state.name.lower()]
+    if vote.held:
+        words.append("held after a restore")
     if vote == meeting.shown:
         words.append("on the screen")
     if manner := _manner(vote):

@@ -77,6 +77,10 @@ MESSAGES = {
         "a motion is tied, and waits for the chair's vote; see `quorate election casting-vote`"
     ),
     "AWAITS_WRITE_INS": "write-ins could change the result; see `quorate election write-ins`",
+    "NOT_HELD": (
+        "only an election that is held after a restore can be reopened, and no meeting's vote; "
+        "see `quorate election restored`"
+    ),
     "WRITE_INS_REVIEWED": "the write-ins have been reviewed, and that cannot be changed",
     "MEETING_NOT_ENDED": "it is a vote of a meeting that has not ended; see `quorate meeting end`",
     "RESULT_TOO_LARGE": "its result is too large to be kept without the ballots",
@@ -214,5 +218,7 @@ def require_outcome(outcome: Outcome, *accepted: Outcome, reason: str = "") -> s
 
 def require_available(results: Results) -> None:
     """Raise Rejected if there is no result yet."""
+    if results.outcome == GetResultsOutcome.NOT_PUBLISHED and results.waits_for:  # it is held
+        raise Rejected("NOT_PUBLISHED", f"{results.waits_for}; see `quorate election restored`")
     reason = results.annulled_because or results.waits_for
     require_outcome(results.outcome, GetResultsOutcome.AVAILABLE, reason=reason)

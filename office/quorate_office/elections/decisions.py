@@ -92,7 +92,11 @@ def find_tied_motions(client: Client, name: str, question_id: str | None = None)
 
 def _undecided_tie(client: Client, name: str) -> Refused:
     """Return the refusal for a tie that ballots which were not counted could have broken."""
-    paper = client.get_election(name).paper
+    election = client.get_election(name)
+    if election.incomplete:
+        problem = "no decision: ballots that a restore may have lost could break the tie"
+        return Refused("NOT_TIED", Message(f"{problem}; repeat the vote", code="tie-lost"))
+    paper = election.paper
     if paper.HasField("missing") and not paper.missing.confirmed:
         problem = "no decision: uncounted paper ballots could break the tie; repeat the vote"
         return Refused("NOT_TIED", Message(problem, code="tie-uncounted"))

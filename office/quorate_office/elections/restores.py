@@ -1,15 +1,27 @@
-"""The effects of restoring the cluster from a backup: which elections may have lost ballots."""
+"""The effects of restoring the cluster from a backup: which elections may have lost ballots.
+
+Such an election is *held* if it ends before an officer has dealt with the restore.
+"""
 
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import dataclass
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import NamedTuple
 
 from quorate_client import ActionResult, Client, ElectionState
 from quorate_common.data_format import DataFormat
-from quorate_office.election_sets import election_or_set, is_part, join_parts, standing_names
+from quorate_office.election_sets import (
+    election_or_set,
+    find_undivided,
+    for_each_part,
+    is_part,
+    join_parts,
+    standing_names,
+)
 from quorate_office.elections.repeating import RUNNING, Repeat, find_repeat, is_stranded
+from quorate_office.mail import Request
 from quorate_office.mail.audience import identity_of
 from quorate_office.mail.queue import Kind, MailQueue, State
 from quorate_office.sealed.restored import REASON, held_elections
@@ -49,6 +61,23 @@ class Affected(NamedTuple):
         is_gone = self.is_void or self.election.state == ElectionState.ANNULLED
         return not is_gone and self.election.end_time.ToDatetime(UTC) <= self.restored_to
 
+    def suggest_end(self, now: datetime) -> datetime:
+        """Return the end that makes up for the time since the backup, in whole days."""
+        ends = self.election.end_time.ToDatetime(UTC)
+        days = (now - self.restored_to).days + 1
+        if self.election.held:  # the members need a day at least
+            days = max(days, (now - ends).days + 2)
+        with suppress(OverflowError):
+            ends += timedelta(days=days)
+        return ends
+
+
+class Reopened(NamedTuple):
+    """The outcome of reopening, and the mail that the caller must send if it is DONE."""
+
+    act: ActionResult
+    mail: Request
+
 
 @dataclass(frozen=True, slots=True)
 class Aftermath:
@@ -57,7 +86,7 @@ class Aftermath:
     Attributes:
         restores: the restores that nobody has dealt with, oldest first.
         on_hold: the names of the sealed elections that wait to be resumed.
-        affected: the first of the elections that may have lost ballots.
+        affected: the first of the elections that may have lost ballots, the held ones first.
         more_affected: the number of further such elections.
     """
 
@@ -71,9 +100,9 @@ def read_aftermath(client: Client, folder: Path, *, limit: int) -> Aftermath | N
     """Return what is left to do, with at most `limit` elections. None if nothing is."""
     on_hold = held_elections(client)
     restores = open_restores(client)
-    if not on_hold and not restores:
-        return None
     elections = affected_by(client, restores)
+    if not (on_hold or restores or elections):
+        return None
     affected = [describe(client, folder, election) for election in elections[:limit]]
     return Aftermath(restores, on_hold, affected, more_affected=len(elections) - len(affected))
 
@@ -91,13 +120,37 @@ def settle(client: Client, restored_us: int, *, action_id: bytes | None = None) 
 
 
 def affected_by(client: Client, restores: Sequence[Restore]) -> list[Election]:
-    """Return the elections that these restores affect, by their end, without meetings' votes."""
+    """Return the held elections, and then the others that these restores affect, by their end.
+
+    A meeting's vote is listed only while it is held.
+    """
     elections = [
         election
         for election in client.list_elections(past_decisions=False)
-        if election.restore in restores and not election.meeting
+        if election.held or (election.restore in restores and not election.meeting)
     ]
-    return sorted(join_parts(client, elections), key=lambda election: election.end_time.seconds)
+    joined = join_parts(client, elections)
+    return sorted(joined, key=lambda election: (not election.held, election.end_time.seconds))
+
+
+def reopen(
+    client: Client, name: str, ends: datetime, *, action_id: bytes | None = None
+) -> Reopened:
+    """Let a held election or set take ballots again. Raises NotFound, and Refused for a part."""
+    election_set = find_undivided(client, name)
+    parts = [client.get_election(name)] if election_set is None else election_set.parts
+    held = [part for part in parts if part.held]
+
+    def reopen_part(part: str, own_id: bytes | None) -> ActionResult:
+        return client.reopen_election(part, end_time=ends, act_id=own_id)
+
+    if election_set is None:
+        result = reopen_part(name, action_id)
+    else:  # if no part is held, the first gives the answer that one election would
+        result = for_each_part(held or parts[:1], reopen_part, action_id)
+    # Members who were told of the restore before the end need the new end too. A repeated request
+    # finds nothing held, and writes to nobody twice.
+    return Reopened(result, Request(name, Kind.RESTORE, again=bool(held)))
 
 
 def describe(client: Client, folder: Path, election: Election) -> Affected:
@@ -107,7 +160,7 @@ def describe(client: Client, folder: Path, election: Election) -> Affected:
     is_void = _is_void(client, election)
     is_running = election.state in RUNNING and not is_void
     is_told = _is_restore_mailed(folder, election)
-    repeat = None if is_running else find_repeat(client, folder, election)
+    repeat = None if is_running or election.held else find_repeat(client, folder, election)
     return Affected(election, is_running, is_void, is_told, repeat)
 
 

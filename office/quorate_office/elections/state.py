@@ -44,6 +44,11 @@ class AnnouncedElection:
         return self.details.election.paper.awaited
 
     @property
+    def may_lack_ballots(self) -> bool:
+        """Whether it is held after a restore, until an officer reopens or publishes it."""
+        return self.details.election.held
+
+    @property
     def is_held(self) -> bool:
         """Whether it is a secret ballot whose key the officer holds."""
         return self.sealed is not None and bool(self.sealed.definition.key_holder)
@@ -121,4 +126,4 @@ class AnnouncedElection:
             return False
         if self.sealed is not None:
             return self.stage == "COUNTED"
-        return self.details.definition.publish_by_hand
+        return self.details.definition.publish_by_hand or self.may_lack_ballots

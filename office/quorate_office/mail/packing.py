@@ -114,7 +114,7 @@ def _end_of(client: Client, folder: Path, name: str) -> float | None:
                 return deadline
         return None
     election = election_or_meeting(client, name)
-    if election.state in _UNENDED:
+    if election.state in _UNENDED or election.held:
         return None
     if election.meeting:
         return client.get_meeting(election.meeting).ended_us / 1e6

@@ -631,7 +631,9 @@ def _cast_sealed(
 
 
 def _send_final_numbers(poll: Poll, marks: int, papers: int) -> _Response:
-    action_id = _action_id(poll.subject + f"{marks} {papers}".encode())
+    # With the end, since an election that is reopened after a restore is finished a second time.
+    ends_us = poll.election.end_time.ToMicroseconds()
+    action_id = _action_id(poll.subject + f"{marks} {papers} {ends_us}".encode())
     result = poll.client.finish_paper(poll.name, marks=marks, papers=papers, act_id=action_id)
     return _Response(result.outcome.name, result.refused_because)
 

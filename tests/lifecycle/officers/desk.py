@@ -297,7 +297,7 @@ class Desk(CommandLine):
         self._open_draft(election)
 
     def hold_again(self, first, repeat):
-        self._open("/restored")
+        self._open("/election", name=first.name)
         self._send("/restored/again", name=first.name)
         self._open_draft(repeat)
 
@@ -345,6 +345,10 @@ class Desk(CommandLine):
         self._send("/election/extend", {"ends": f"{ends:%Y-%m-%dT%H:%M}"}, if_asked=tell)
         if election.has_electorate:
             self._await_mail([election], "extension")
+
+    def reopen(self, election, ends):
+        self._manage(election, "reopen", ends=f"{ends:%Y-%m-%dT%H:%M}")
+        self._await_mail([election], "restore")
 
     def open_ballots(self, election):
         words = self.world.kept_file(election, "words")

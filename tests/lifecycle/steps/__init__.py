@@ -83,6 +83,7 @@ SCRIPTED = (
     sign_in.offer_sign_in,
     recovery.back_up_off_site,
     recovery.restore_with_more_time,
+    recovery.restore_and_reopen,
     recovery.make_up,
     write_ins.review_write_ins,
 )

@@ -46,8 +46,16 @@ def restore_with_more_time(world, choose):
     restore(world, choose, f"--more-time={MORE_TIME.days}d")
 
 
-def restore(world, choose, *options):
-    """Lose the whole installation, and restore the latest backup. The model goes back with it."""
+def restore_and_reopen(world, choose):
+    """Restore, and reopen the elections that are held."""
+    restore(world, choose, reopens=True)
+
+
+def restore(world, choose, *options, reopens=False):
+    """Lose the whole installation, and restore the latest backup. The model goes back with it.
+
+    Held elections are published, unless the officer `reopens` them or they await papers.
+    """
     if not world.backup or choose.chance("just backed up", 0.3):
         world.log("a backup was made just before")
         back_up(world, choose)
@@ -62,8 +70,35 @@ def restore(world, choose, *options):
     world.lost_keys |= {election.name for election in world.club.elections}
     world.invariants.check()
     _resume_sealed_elections(world, lost_elections)
+    Desk(world).settle_restore()
+    assert NOTICE not in world.installation.browser.get("/").text, "the notice stays"
+    held = [election for election in world.club.elections if election.stage == "held"]
+    for election in held:
+        _release(world, election, reopens=reopens)
     catch_up(world, choose)
     mark_again(world, lost_elections)
+
+
+def _release(world, election, *, reopens):
+    """Check that a held election has no result, and then reopen or publish it."""
+    client = world.installation.client
+    assert not client.get_results(election.name).result, f"the held {election} has a result"
+    page = world.read_site(f"/result?name={election.name}", election)
+    awaits_paper = client.get_election(election.name).paper.awaited
+    assert awaits_paper or b"There is no result yet" in page, f"the site shows the held {election}"
+    if awaits_paper or (reopens and not election.meeting):
+        election.ends = world.now.replace(second=0, microsecond=0) + MORE_TIME
+        world.log(f"the held {election} is reopened")
+        world.post.deliver()
+        Desk(world).reopen(election, election.ends)
+        election.stage = "open"
+        election.needs_making_up = False
+        _check_restore_mail(world, election)
+    else:
+        world.log(f"the held {election} is published")
+        world.officer.publish(election)
+        election.publish_held(world.club.members)
+    world.settle()
 
 
 def replace_installation(world, backup_file, options):
@@ -128,8 +163,6 @@ def make_up(world, choose):
         else:
             _hold_again(world, choose, election)
         election.needs_making_up = False
-    Desk(world).settle_restore()
-    assert NOTICE not in world.installation.browser.get("/").text, "the notice stays"
 
 
 def _extend_and_inform(world, choose, election):
@@ -140,6 +173,12 @@ def _extend_and_inform(world, choose, election):
     world.post.deliver()
     for _ in range(2):  # the second time must mail nobody
         world.officer.mail(election, "restore")
+    _check_restore_mail(world, election)
+    turn_out(world, choose, election, 1)
+
+
+def _check_restore_mail(world, election):
+    """Check that each voter has just been told once of the loss, and of the end."""
     mails = world.post.deliver()
     readers = [person for person, _ in mails]
     expected = world.post.online_voters(election)
@@ -150,7 +189,6 @@ def _extend_and_inform(world, choose, election):
             continue
         assert "were lost" in text_of(mail), "the mail hides the loss"
         assert f"{election.ends.day} {election.ends:%B %Y, %H:%M}" in text_of(mail), "another end"
-    turn_out(world, choose, election, 1)
 
 
 def _hold_again(world, choose, first):
@@ -159,7 +197,10 @@ def _hold_again(world, choose, first):
     club = world.club
     if not first.is_sealed:
         page = world.installation.browser.get("/election", params={"name": first.name}).text
-        assert "The result may be wrong" in page, f"the result of {first} passes for a normal one"
+        warning = "The result may be wrong"
+        if client.get_election(first.name).incomplete:
+            warning = "Published without the lost ballots"
+        assert warning in page, f"the result of {first} passes for a normal one"
         result = world.read_site(f"/result?name={first.name}", first)
         assert "were restored" in str(result), f"the result of {first} does not state the restore"
     name = f"Repeat: {first.name}" if first.is_sealed else f"repeat-{first.name}"

@@ -128,6 +128,7 @@ def test_only_a_candidate_on_the_ballot_can_withdraw(candidate, question, code):
         ("chair", {}, "no-casting-vote"),
         ("fee", {}, "tie-undecided"),
         ("fee", {"paper": {"missing": {}}}, "tie-uncounted"),
+        ("fee", {"incomplete": True}, "tie-lost"),
     ],
 )
 def test_casting_vote_needs_the_rule_and_a_certain_tie(question, fields, code):

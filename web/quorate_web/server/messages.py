@@ -51,6 +51,13 @@ NO_RECEIPT = (
     lazy("Your ballot was counted"),
     lazy("You need not vote again. Only the receipt can't be shown now; try again in a moment."),
 )
+HELD = (
+    lazy("There is no result yet"),
+    lazy(
+        "The voting system was restored from a backup, and ballots may be lost, even if you have "
+        "a receipt. The election officers will decide whether voting opens again. Keep your link."
+    ),
+)
 DELETED = (
     lazy("The ballots of this election were deleted"),
     lazy(
@@ -102,6 +109,8 @@ def why_not_open(details: ElectionDetails) -> MessageTexts | None:
             return _NOT_OPEN, lazy("It opens: %(when)s", when=election.open_time.ToDatetime(UTC))
         case ElectionState.ANNULLED:
             return annulled(election.annulled_because)
+        case _ if election.held:
+            return HELD
         case _ if election.paper.awaited:
             return awaits_paper(election)
         case _:

@@ -22,6 +22,8 @@ app = GroupTable(
         "withdraw-candidate": Subcommand("decisions", "withdraw_candidate"),
         "close": Subcommand("manage", "close"),
         "publish": Subcommand("manage", "publish"),
+        "restored": Subcommand("restored", "restored_"),
+        "reopen": Subcommand("reopening", "reopen"),
         "casting-vote": Subcommand("decisions", "casting_vote"),
         "write-ins": Subcommand("write_ins", "write_ins"),
         "runoff": Subcommand("decisions", "runoff"),

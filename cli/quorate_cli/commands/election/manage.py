@@ -176,6 +176,9 @@ def publish(settings: Settings, name: NameArgument, request_id_hex: RequestIdOpt
     For the registrar. Needed if the election's file set publish_by_hand, and for a sealed election
     once its ballots are opened. If you hold the key, this counts them again first.
 
+    It also publishes an election that is held after a restore. Everybody without a ballot may have
+    lost it, so a question has no decision if their votes could change its outcome.
+
     Example: quorate election publish board
     """
     repeated_id = action_id(request_id_hex)

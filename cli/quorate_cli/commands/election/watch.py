@@ -56,6 +56,7 @@ class ElectionView:
             "end_time": format_iso(self.election.end_time.ToDatetime(UTC)),
             "turnout": turnout_json(self.election),
             "annulled_because": self.election.annulled_because,
+            **({"held": True} if self.election.held else {}),
         }
 
     def line(self) -> str:
@@ -82,6 +83,8 @@ class ElectionView:
             weighted = election.turnout.eligible_weight > 0
             turnout = format_turnout(election.turnout, weighted=weighted, unit=self._unit)
             details.append(f"{turnout} have voted")
+        if election.held:
+            details.append("held after a restore; see `quorate election restored`")
         if election.paper.awaited:
             deadline = format_time(election.paper.deadline.ToDatetime(UTC))
             details.append(f"waits for paper ballots until {deadline}")

@@ -115,6 +115,8 @@ class ElectionPage(Page):
     """The sign-ins that wait for an officer."""
     affected: restores.Affected | None
     """Set if a restore may have lost ballots."""
+    reopening_end: str
+    """The suggested end, if it is held."""
     code_count: CodeCountCard | None
     districts: Sequence[PartRow]
     """The parts of a set."""
@@ -127,7 +129,7 @@ class ElectionPage(Page):
 
     # The form that was just sent
     done: str
-    """The change to confirm: "notice", "extended", or "told" (extended, with mail)."""
+    """The change to confirm: "notice", "extended", "told" (extended, with mail), and others."""
     error: Text | None
     errors: Sequence[FieldError]
     filled: FormFields = field(repr=False)
@@ -230,6 +232,7 @@ async def _show(
     relay = relay_of(ctx.desk, status.sealed) if status.next_step == "trustees" else None
     site = site_for(ctx.desk, ctx.desk.organisation, election.groups).rstrip("/")
     has_public_link = "extend" in status.offered and not election.meeting
+    affected = await _affected_by_restore(ctx, status)
     page = ElectionPage(
         election_status=status,
         title=await _title(ctx, details),
@@ -241,7 +244,8 @@ async def _show(
         auditors_link=await _auditors_link(ctx, status, site),
         public_link=public_link(ctx.desk, name, election.groups) if has_public_link else None,
         attempts=await count_attempts(ctx),
-        affected=await _affected_by_restore(ctx, status),
+        affected=affected,
+        reopening_end=await _reopening_end(ctx, affected),
         code_count=None if status.parts else await _code_count(ctx, details),
         districts=part_rows(ctx, status),
         removed_parts=set_state.removed_parts(election_set) if election_set else [],
@@ -350,9 +354,16 @@ async def _affected_by_restore(
 ) -> restores.Affected | None:
     """Return what a restore means for the election, if it may have lost ballots."""
     election = status.details.election
-    if not election.HasField("restore") or election.meeting or status.is_part:
+    is_left_to_meeting = bool(election.meeting) and not election.held
+    if not election.HasField("restore") or is_left_to_meeting or status.is_part:
         return None
     return await ctx.desk.run(lambda client: restores.describe(client, ctx.desk.folder, election))
+
+
+async def _reopening_end(ctx: DeskContext, affected: restores.Affected | None) -> str:
+    if affected is None or not affected.election.held:
+        return ""
+    return format_timestamp(affected.suggest_end(await ctx.client.cluster_clock()), ctx.zone)
 
 
 async def _code_count(ctx: DeskContext, details: ElectionDetails) -> CodeCountCard | None:

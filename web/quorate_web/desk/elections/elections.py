@@ -1,5 +1,6 @@
 """Desk views for the officers' actions on an announced election, such as extending or annulling."""
 
+import asyncio
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
@@ -13,7 +14,8 @@ from quorate_client import (
     LocalError,
 )
 from quorate_office.election_sets import find_set
-from quorate_office.elections import manage
+from quorate_office.elections import manage, restores
+from quorate_office.jobs.runner import is_in_service
 from quorate_office.mail import Kind, Request
 from quorate_office.mail.untold import Untold
 from quorate_web.desk.elections.election_page import show_error
@@ -51,6 +53,28 @@ async def extend(ctx: DeskContext) -> Response:
         return result
 
     return await submit(ctx, extend_and_mail, done="told" if mails_members else "extended")
+
+
+@desk_page
+async def reopen(ctx: DeskContext) -> Response:
+    """Reopen an election that is held after a restore, and mail its members."""
+    try:
+        ends = ctx.form.timestamp("ends", ctx.form.value("zone"))
+    except FormError as invalid:
+        return await show_error(ctx, invalid.errors[0].message)
+    # A restored desk sends nothing until it is put into service, so members would not be told.
+    if not await asyncio.to_thread(is_in_service, ctx.desk.folder):
+        return await show_error(ctx, lazy("First put this desk into service"))
+    has_mail_account = ctx.desk.organisation.mail.is_set_up
+
+    def reopen_and_mail(client: Client, name: str) -> ActionResult:
+        reopened = restores.reopen(client, name, ends, action_id=ctx.action_id)
+        if has_mail_account and reopened.act.outcome == ActionOutcome.DONE:
+            sender_of(ctx.desk).start(reopened.mail)
+        return reopened.act
+
+    done = "reopened" if has_mail_account else "reopened-untold"
+    return await submit(ctx, reopen_and_mail, done=done)
 
 
 @desk_page

@@ -6,9 +6,8 @@ with its next step, and resumes the sealed elections that the restore has put on
 
 import asyncio
 from collections.abc import Callable, Sequence
-from contextlib import suppress
 from dataclasses import dataclass
-from datetime import UTC, datetime, timedelta
+from datetime import datetime
 from functools import partial
 
 from starlette.responses import Response
@@ -113,8 +112,4 @@ async def _show_page(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> Res
 
 
 def _suggested_end(now: datetime, zone: str, affected: restores.Affected) -> str:
-    """Return the end that makes up for the time since the backup, in whole days."""
-    ends = affected.election.end_time.ToDatetime(UTC)
-    with suppress(OverflowError):
-        ends += timedelta(days=(now - affected.restored_to).days + 1)
-    return format_timestamp(ends, zone)
+    return format_timestamp(affected.suggest_end(now), zone)

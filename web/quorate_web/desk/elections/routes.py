@@ -81,6 +81,7 @@ ROUTES = [
     Route("/election/delete", deleting.delete, methods=_POST),
     Route("/election/pack-mail", deleting.pack_mail, methods=_POST),
     Route("/election/forget-mail", deleting.forget_mail, methods=_POST),
+    Route("/election/reopen", elections.reopen, methods=_POST),
     Route("/election/publish", elections.publish, methods=_POST),
     Route("/election/confirm", elections.confirm, methods=_POST),
     Route("/election/take-over", creators.take_over, methods=_POST),

@@ -35,6 +35,7 @@ from quorate_web.server.static_files import static_files
 
 NextStep = Literal[
     "resume",
+    "held",
     "uncountable",
     "signatures",
     "invite",
@@ -55,6 +56,7 @@ NextStep = Literal[
 ]
 """The steps that a page can offer. `desk/status.html` has the heading and the text of each."""
 _STEPS_OF_THE_WHOLE = {
+    "held",
     "resume",
     "signatures",
     "invite",
@@ -192,6 +194,7 @@ class ElectionStatus(AnnouncedElection):
         return {
             "none": self.state == "ANNULLED",
             "resume": self.sealed is not None and self.sealed.is_on_hold,
+            "held": self.may_lack_ballots,
             "uncountable": self.sealed is not None and self.sealed.is_uncountable,
             "signatures": self.stage == "ANNOUNCED",
             "invite": self.is_running and not self.is_invited,

@@ -120,7 +120,7 @@ class NotOpenPage(MessagePage):
     """The reason why an election takes no ballots now."""
 
     ended: Election | None
-    """The election, if it is over and waits for no paper ballots."""
+    """The election, if it is over, not held, and waits for no paper ballots."""
     is_signed_in: bool
 
 
@@ -190,7 +190,8 @@ def _show_not_open(
     ctx: RequestContext, election: Election, refusal: messages.MessageTexts
 ) -> Response:
     title, *texts = refusal
-    has_ended = ElectionState(election.state) not in _NOT_OVER and not election.paper.awaited
+    is_waiting = election.paper.awaited or election.held
+    has_ended = ElectionState(election.state) not in _NOT_OVER and not is_waiting
     not_open = NotOpenPage(
         title=title,
         texts=texts,

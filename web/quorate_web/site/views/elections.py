@@ -42,6 +42,7 @@ class ElectionRow(NamedTuple):
     on_paper: bool = False
     paper_until: datetime | None = None
     """Set while the count waits for paper ballots."""
+    is_held: bool = False
     is_decision: bool = False
     ballots: SetBallots | None = None
     """Set if the row stands for a set of elections."""
@@ -235,6 +236,7 @@ def election_row(mine: MyElection) -> ElectionRow:
         ends=election.end_time.ToDatetime(UTC),
         on_paper=mine.on_paper,
         paper_until=election.paper.deadline.ToDatetime(UTC) if election.paper.awaited else None,
+        is_held=election.held,
         is_decision=election.is_decision,
         ballots=SetBallots.of(mine),
     )

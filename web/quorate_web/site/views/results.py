@@ -33,7 +33,7 @@ from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.record_pb2 import GetSealedElectionResponse
 from quorate_record.election_sets import Part
 from quorate_web.server.i18n import End, Text, lazy
-from quorate_web.server.messages import MessageTexts, annulled, awaits_paper, no_result_yet
+from quorate_web.server.messages import HELD, MessageTexts, annulled, awaits_paper, no_result_yet
 from quorate_web.server.page import Page
 from quorate_web.server.reader import current_reader, read_token_for
 from quorate_web.server.remarks import remarks_for
@@ -315,6 +315,8 @@ async def _why_pending(ctx: RequestContext, name: str, results: Results) -> Mess
             texts = awaits_paper(await ctx.client.get_election(name))
         case GetResultsOutcome.COUNTING:
             texts = (lazy("The ballots are being counted"), lazy("Check again in a minute."))
+        case GetResultsOutcome.NOT_PUBLISHED if results.waits_for:
+            texts = HELD
         case GetResultsOutcome.NOT_PUBLISHED:
             texts = (
                 lazy("The result is not published yet"),
