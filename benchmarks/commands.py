@@ -48,7 +48,7 @@ class Club:
         self.officer = folder / "officer"
         self.shared = folder / "shared"
         self._fingerprints: dict[str, str] = {}
-        self._codes: Iterator[str] = iter(())
+        self._codes: dict[str, Iterator[str]] = {}
 
     def set_up(self) -> None:
         """Hold the elections. The cluster's folder must be in the officer's."""
@@ -58,10 +58,8 @@ class Club:
         rows = [f"Member {number},m{number}@example.org,members" for number in range(MEMBERS)]
         (self.officer / "members.csv").write_text("\n".join(["name,email,group", *rows]))
         self._as_officer("roll", "import", "members.csv", "--codes=letters.csv", "--yes")
-        with (self.officer / "letters.csv").open(encoding="utf-8-sig") as letters:
-            self._codes = iter([row["code"] for row in csv.DictReader(letters)])
 
-        self._as_officer("practice", "begin")  # before a secret ballot freezes the roll
+        self._as_officer("practice", "begin")
         for name in ("ordinary", "ordinary-counted"):
             self._as_officer("election", "draft", self._write_election(name, PLAIN))
             self._as_officer("election", "announce", name, "--yes")
@@ -70,6 +68,10 @@ class Club:
             announced = self._as_officer("election", "announce", file, "--yes", "--json")
             self._fingerprints[name] = json.loads(announced)["e"]
             self._await_stage(name, "open")
+        for name in ("ordinary", "ordinary-counted", "secret", "secret-counted"):
+            self._as_officer("election", "codes", name, f"--output={name}.csv")
+            with (self.officer / f"{name}.csv").open(encoding="utf-8-sig") as codes:
+                self._codes[name] = iter([row["code"] for row in csv.DictReader(codes)])
         for name in ("ordinary-counted", "secret-counted"):
             for _ in range(COUNTED_BALLOTS):
                 cpu_s([*QUORATE, *self._vote(name)], self.voter)
@@ -104,7 +106,8 @@ class Club:
     def _vote(self, election: str) -> list[str]:
         """Return the words with which the next member votes."""
         code = self.voter / f"{os.urandom(8).hex()}.code"
-        code.write_text(next(self._codes))
+        code.write_text(next(self._codes[election]))
+        shutil.copy(code, self.voter / f"{election}.code")  # to read the result with
         words = ["vote", election, "Ann", f"--code-from={code}", "--yes"]
         words.append(f"--ballot={code.with_suffix('.ballot')}")
         if election in self._fingerprints:
@@ -124,6 +127,8 @@ class Club:
                 yield Case(f"vote, {kind}{suffix}", self.voter, [*self._vote(kind), *form])
                 for folder in (self.voter, self.officer, self.shared):
                     words = ["election", "result", f"{kind}-counted", *form]
+                    if folder == self.voter:
+                        words.append(f"--read-with={kind}-counted.code")
                     yield Case(f"result, {kind}, {folder.name}{suffix}", folder, words)
         self._as_officer("election", "close", practice, "--yes")
 

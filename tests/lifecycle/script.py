@@ -12,9 +12,9 @@ MISHAPS = ("none", "refused", "repeated", "killed", "raced")
 
 # The seed of the first step also selects the setting. So a script needs nothing besides its steps.
 OLD_ROLL = 0
-"""From this seed on, members have lasting codes, and elections are public."""
+"""From this seed on, elections are public and have no electorate; see `older_terms`."""
 ELECTORATES = 100_000
-"""From this seed on, elections and meetings have their own electorates, as the desk preselects."""
+"""From this seed on, elections and meetings have their own electorates, as all new ones do."""
 OFFLINE_VOTES = 200_000
 """From this seed on, they also have paper ballots, shows of hands, roll calls and guests."""
 BYLAWS = 300_000

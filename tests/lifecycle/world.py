@@ -15,6 +15,7 @@ from lifecycle.interruptions import Kill, Race, awaiting_code_list, points, resu
 from lifecycle.invariants import Invariants
 from lifecycle.model import Club
 from lifecycle.notation import Notation
+from lifecycle.older_terms import older_terms
 from lifecycle.post import Post
 from quorate_client import ElectionState
 from quorate_proto.signing.encoding import to_base64
@@ -70,6 +71,7 @@ class World(ExitStack):
         self.enter_context(
             patch.dict(os.environ, environ, XDG_STATE_HOME=str(self.scratch), clear=True)
         )
+        self.enter_context(older_terms(lambda: not self.club.has_electorates))
         self.clock = self.enter_context(injected_clock())
         self.last_day = self.now + timedelta(days=SPAN_DAYS)
         self.post = Post(self, self.enter_context(MailServer()))
