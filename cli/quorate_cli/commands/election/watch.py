@@ -21,6 +21,7 @@ from quorate_cli.options.common import (
     Settings,
     with_settings,
 )
+from quorate_cli.options.prompts import ReaderOption, VoterKeyOption, read_as_voter
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line, with_names
 from quorate_cli.output.elections import (
@@ -140,7 +141,14 @@ def watch_screen() -> Generator[WatchScreen]:
 
 
 @with_settings
-def watch(settings: Settings, name: NameArgument, *, officer: OfficerOption = False) -> None:
+def watch(
+    settings: Settings,
+    name: NameArgument,
+    *,
+    officer: OfficerOption = False,
+    voter: ReaderOption = None,
+    key: VoterKeyOption = None,
+) -> None:
     """Show live turnout and time left until an election closes.
 
     Continues if a node fails. In a terminal the display updates in place. Otherwise each change
@@ -148,6 +156,7 @@ def watch(settings: Settings, name: NameArgument, *, officer: OfficerOption = Fa
 
     Example: quorate election watch lunch
     """
+    read_as_voter(settings, voter, key)
     annulled = False
     unit = None
     with settings.client() as client, watch_screen() as screen:
