@@ -149,7 +149,7 @@ def test_a_files_rare_weights_are_named_once_and_until_the_first_vote_opens(run,
     assert rare in desk.open("/meeting/vote?name=filed")
     assert rare in desk.open("/meeting?name=filed")
     desk.press("Open the vote")
-    run("meeting close filed")
+    run("meeting close filed --yes")
     assert rare not in desk.open("/meeting?name=filed") + run("meeting add filed 'Lease?'")
 
 
