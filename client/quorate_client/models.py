@@ -631,10 +631,10 @@ class WrittenElection:
 
     `attachments` has the photos and long statements to upload with it, by hash.
     `ignores_weights` says that its file has `weighted = false`, and `is_public` that it has
-    `audience = "public"`. A definition cannot tell either from silence. `warnings` are about the
-    way its file is written. `voters` are the members who may vote, if the definition has
-    `named_voters`. If some questions are only for some groups, it is announced as a set, and
-    `parts` has the set's elections. They get their own names then.
+    `audience = "public"`. A definition cannot tell either from silence. `warnings` say what
+    its file leaves in doubt, which keeps it from opening. `voters` are the members who may vote, if
+    the definition has `named_voters`. If some questions are only for some groups, it is announced
+    as a set, and `parts` has the set's elections. They get their own names then.
     """
 
     name: str

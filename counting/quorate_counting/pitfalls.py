@@ -1,7 +1,8 @@
 """Finds rules in a definition that are valid but probably not what the officer means.
 
 Nodes report them for a draft. For a sealed election's file, the officer's own program does. Each
-warning says what would happen and what to do. None of them stops an election.
+warning says what would happen and what to do. None of them stops a node, but the office refuses a
+new question that has false candidates, or `other_seats` and no stated number of seats.
 
 In the patterns below, `<table.key>` stands for any entry of that list in `vocabulary/`. A parameter
 `number` is the question's position on the ballot, from 1.
@@ -13,7 +14,7 @@ from functools import cache
 from quorate_counting.answer_words import sure_meaning
 from quorate_counting.decision import check_quorum
 from quorate_counting.definition import Definition
-from quorate_counting.questions import Question
+from quorate_counting.questions import MOTION_CHOICES, Question
 from quorate_counting.rounds import says_runoff
 from quorate_counting.rules import Headcount
 from quorate_counting.vocabulary import Words, entries, languages, position_in
@@ -48,12 +49,9 @@ def find_pitfalls(definition: Definition, weights: Mapping[int, int]) -> Iterato
         if question.counting_method.is_motion:
             yield from _check_weak_majority(number, question)
         else:
-            yield from _check_disguised_motion(number, question)
-            yield from _check_disguised_vacancy(number, question)
-            # The title of an election with one question may state its seats: "Elect 3 auditors".
-            title = definition.title if len(questions) == 1 else ""
-            if not says_runoff(definition.title):  # that keeps the first round's text
-                yield from _check_seats_in_text(number, question, f"{question.text}. {title}")
+            for pitfall in find_false_candidates(question):
+                yield Pitfall(f"question {number}: {pitfall.text}", pitfall.code, **pitfall.params)
+            yield from _check_seats(number, question, definition)
             yield from _check_votes_usable(number, question)
         votes = entitled.weight if definition.is_weighted(question) else entitled.voters
         if knows_voters:
@@ -61,37 +59,46 @@ def find_pitfalls(definition: Definition, weights: Mapping[int, int]) -> Iterato
 
     if knows_voters:
         yield from _check_quorums_reachable(definition, entitled)
-    if len(weights) > 1 and not definition.states_weighting:
+
+
+def find_false_candidates(question: Question) -> Iterator[Pitfall]:
+    """Yield a pitfall for each answer, such as Yes or Abstain, that would count as a candidate."""
+    if question.counting_method.is_motion:
+        return
+    if motion_choices(question.choices):
         yield Pitfall(
-            "voters have different weights on the roll, and this election ignores them; write "
-            "weighted = true to count them, or weighted = false for one vote each",
-            code="weights-ignored",
+            "Yes and No would be counted like candidates, so a tie would not reject; "
+            'write method = "motion" to have it adopted or rejected',
+            code="yes-no-candidates",
         )
+        return
+    # With one seat, the count is the same whether or not "nobody" is a candidate.
+    fills_several = question.seats > 1 and "none_of_the_above" in question.counting_method.options
+    for candidate in question.candidates:
+        choice = question.choices[candidate]
+        if _guess_meaning(choice, question.choices) == "Abstain":
+            yield Pitfall(
+                f"{choice!r} would be counted like a candidate, and could be elected; remove it, "
+                "since voters can leave a question blank",
+                code="abstain-candidate",
+                choice=choice,
+            )
+        elif fills_several and _means_nobody(choice):
+            yield Pitfall(
+                f"{choice!r} would be counted like a candidate, and keep only one seat vacant; "
+                f'write none_of_the_above = "{choice}"',
+                code="nobody-candidate",
+                choice=choice,
+            )
 
 
-def _check_disguised_motion(number: int, question: Question) -> Iterator[Pitfall]:
-    """Warn of an election whose candidates are called Yes, No or Abstain."""
-    choices_by_meaning = {
-        _guess_meaning(choice, question.choices): choice for choice in question.choices
-    }
+def motion_choices(choices: Sequence[str]) -> tuple[str, ...]:
+    """Return the choices in a motion's order if they mean Yes, No and perhaps Abstain, else ()."""
+    by_meaning = {_guess_meaning(choice, choices): choice for choice in choices}
     # Two choices with one meaning, such as "Yes, in May" and "Yes, in June", make no motion.
-    are_distinct = len(choices_by_meaning) == len(question.choices)
-    if are_distinct and choices_by_meaning.keys() - {"Abstain"} == {"Yes", "No"}:
-        problem = f"question {number} is counted as an election between Yes and No"
-        advice = 'write method = "motion" to have it adopted or rejected'
-        if question.ties == "lot":
-            text = f"{problem}, so a tie would go by lot; {advice}"
-            yield Pitfall(text, code="yes-no-by-lot", number=number)
-        else:
-            yield Pitfall(f"{problem}; {advice}", code="yes-no-elected", number=number)
-    if choice := choices_by_meaning.get("Abstain"):
-        yield Pitfall(
-            f"question {number}: {choice!r} is counted like a candidate and could be elected; "
-            'remove it, since voters can leave a question blank, or write method = "motion"',
-            code="abstain-elected",
-            number=number,
-            choice=choice,
-        )
+    if len(by_meaning) < len(choices) or by_meaning.keys() - {"Abstain"} != {"Yes", "No"}:
+        return ()
+    return tuple(by_meaning[meaning] for meaning in MOTION_CHOICES if meaning in by_meaning)
 
 
 def _guess_meaning(choice: str, choices: Sequence[str]) -> str:
@@ -101,22 +108,6 @@ def _guess_meaning(choice: str, choices: Sequence[str]) -> str:
     return sure_meaning(choice)
 
 
-def _check_disguised_vacancy(number: int, question: Question) -> Iterator[Pitfall]:
-    """Warn of a candidate whose name means "nobody", and who is not `none_of_the_above`."""
-    if question.seats == 1 or "none_of_the_above" not in question.counting_method.options:
-        return  # with one seat, the count is the same either way
-    for candidate in question.candidates:
-        choice = question.choices[candidate]
-        if _means_nobody(choice):
-            yield Pitfall(
-                f"question {number}: {choice!r} is counted like a candidate, so it can keep only "
-                "one seat vacant; name it in none_of_the_above",
-                code="nobody-elected",
-                number=number,
-                choice=choice,
-            )
-
-
 def _means_nobody(choice: str) -> bool:
     for language in languages():
         if choice in entries("answers.nobody_abbreviations", language):
@@ -124,21 +115,30 @@ def _means_nobody(choice: str) -> bool:
     return _NOBODY.match(choice) is not None
 
 
-def _check_seats_in_text(number: int, question: Question, text: str) -> Iterator[Pitfall]:
-    """Warn if the text speaks of another number of seats than the question has."""
+def other_seats(question: Question, title: str, *, is_only_question: bool = True) -> int:
+    """Return the seats that a question's wording speaks of, if it has another number, or else 0."""
+    if question.counting_method.is_motion or says_runoff(title):  # that keeps the first text
+        return 0
+    # The title of an election with one question may state its seats: "Elect 3 auditors".
+    text = f"{question.text}. {title}" if is_only_question else question.text
     seats_in_text = _find_numbers(_SEATS, text) or _find_numbers(_SEATS, question.description)
     picks_in_text = [
         picks for picks in _find_numbers(_PICKS, text) if picks <= len(question.choices)
     ]
     # Phrases about seats ("3 seats") take precedence over those about choosing ("pick 3").
     if question.seats in (seats_in_text or picks_in_text):
-        return
+        return 0
     # "Choose three" says nothing about the seats if three is what a voter may choose.
     allowed_picks = {question.max, question.votes, question.max_yes}
     other_picks = [picks for picks in picks_in_text if picks not in allowed_picks]
     stated_numbers = seats_in_text or other_picks
-    if stated_numbers and stated_numbers[0] > 1:
-        stated_seats = stated_numbers[0]
+    return stated_numbers[0] if stated_numbers and stated_numbers[0] > 1 else 0
+
+
+def _check_seats(number: int, question: Question, definition: Definition) -> Iterator[Pitfall]:
+    """Warn if the text speaks of another number of seats than the question has."""
+    is_only_question = len(definition.questions) == 1
+    if stated_seats := other_seats(question, definition.title, is_only_question=is_only_question):
         yield Pitfall(
             f"question {number} speaks of {stated_seats}, but elects {question.seats}; "
             f"write seats = {stated_seats}, or change the text",

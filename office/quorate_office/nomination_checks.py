@@ -26,6 +26,15 @@ def require_candidates(questions: Iterable[Question]) -> None:
         raise LocalError(problem)
 
 
+def require_nominees(
+    client: Client, folder: Path, source: Source, questions: Iterable[Question]
+) -> None:
+    """Like `require_candidates`, and refuse a ballot that differs from its nominations."""
+    for warning in draft_warnings(client, folder, source, questions):
+        if warning.code in {"candidates-awaited", "nominations-not-on-ballot"}:
+            raise LocalError(warning)
+
+
 def _awaited(questions: Iterable[Question]) -> Iterator[Message]:
     for question in filter(awaits_candidates, questions):
         text = " ".join(question.text.split())

@@ -32,6 +32,7 @@ from quorate_counting.definition import (
     default_latecomers,
 )
 from quorate_counting.rules import Quorum
+from quorate_office.election_toml import usual_complaints
 from quorate_office.roll.voter_counts import count_voters, count_weights
 from quorate_record.formats.definition import Definition as SealedDefinition
 from quorate_record.meetings import MeetingTerms, VoteDraft
@@ -68,7 +69,10 @@ def settle_file(written: WrittenElection, frozen: SealedDefinition | None) -> Wr
     definition = replace(written.definition, codes=written.definition.codes or frozen.codes)
     if frozen.audience and not written.is_public:
         definition = replace(definition, audience=MEMBERS)
-    return replace(written, definition=definition)
+    sealed = written.sealed
+    if sealed and sealed.key_holder and sealed.complaints == usual_complaints(definition.questions):
+        sealed = replace(sealed, complaints=frozen.complaints_s)
+    return replace(written, definition=definition, sealed=sealed)
 
 
 def with_usual_access(written: WrittenElection) -> WrittenElection:

@@ -48,7 +48,7 @@ method = "motion"
 """
 AS_OLDER_RELEASE = """\
 from quorate_counting import answer_words
-answer_words.misplaced = lambda question: []
+answer_words.unsure = lambda question: []
 from quorate_cli.main import main
 raise SystemExit(main())
 """

@@ -1,7 +1,9 @@
 """Yes and no in the wrong order: nothing new is signed, and an older election goes on."""
 
+import re
 import shlex
 from contextlib import contextmanager
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from unittest.mock import patch
@@ -10,9 +12,12 @@ import pytest
 
 from quorate_cli.main import main
 from quorate_client import Client, LocalError, validation
-from quorate_office.election_toml import read_election_file
+from quorate_counting.questions import Question
+from quorate_office.election_toml import ambiguities, read_election_file
 from quorate_office.elections import drafting
+from quorate_office.meetings import agenda
 from quorate_office.roll.credentials import CodeList
+from quorate_record.meetings import VoteDraft
 from support.nodes.cluster import LocalCluster
 from support.pages.scriptless_officer import officer_at_desk
 
@@ -22,6 +27,7 @@ MOTION = '[[questions]]\ntext = "Les comptes ?"\nmethod = "motion"\nchoices = {}
 WRONG = '["Contre", "Pour"]'
 UNKNOWN = '["Kyllä", "Ei"]'
 PLAIN = 'title = "Comptes"\nsealed = false\n'
+YES_OR_NO = Question("q1", "Fee?", ("Yes", "No"), "plurality")
 WARNING = "the answers were in the wrong order"
 
 
@@ -57,7 +63,11 @@ def run(folder, capsys, monkeypatch):
 
 @contextmanager
 def as_older_release():
-    with patch.object(validation, "answer_order"):
+    with (
+        patch.object(validation, "answer_order"),
+        patch.object(ambiguities, "check_answer_order"),
+        patch.object(ambiguities, "unsure", return_value=[]),
+    ):
         yield
 
 
@@ -89,22 +99,78 @@ def test_a_draft_in_the_wrong_order_is_refused_with_its_line(run, client, terms)
         client.define_sealed(written, bytes(16), {})
 
 
+def with_named_answers(file):
+    """Name the answers of a file in the order of their list."""
+    text = Path(file).read_text("utf-8")
+    named = re.sub(r'choices = \[(".*"), (".*")\]', r"yes = \1\nno = \2", text)
+    Path(file).write_text(named, "utf-8")
+    return file
+
+
 def test_unknown_words_are_shown_with_their_reading(run):
     reading = "Kyllä counts as Yes. Ei counts as No."
-    assert reading in run(f"election draft {election_file('unknown', UNKNOWN)}")
+    assert reading in run(f"election draft {with_named_answers(election_file('unknown', UNKNOWN))}")
     assert reading in run("election announce unknown --yes")
-    assert reading in run(f"meeting create {meeting_file('kokous', UNKNOWN)}")
+    assert reading in run(f"meeting create {with_named_answers(meeting_file('kokous', UNKNOWN))}")
 
 
 @pytest.mark.parametrize("terms", [PLAIN, 'key_holder = "officer"\n'])
-def test_unknown_words_get_a_warning_until_they_are_named(run, terms):
+def test_unknown_words_are_refused_until_they_are_named(run, terms):
     file = election_file("unsure", UNKNOWN, terms)
-    printed = run(f"election draft {file}")
-    assert "warning: question 1: by position alone, 'Kyllä' counts as Yes" in printed
-    assert 'yes = "Kyllä" no = "Ei"' in printed
-    named = file.read_text("utf-8").replace(f"choices = {UNKNOWN}", 'yes = "Kyllä"\nno = "Ei"')
-    file.write_text(named, "utf-8")
-    assert "position" not in run(f"election draft {file}")
+    assert 'yes = "Kyllä" and no = "Ei"' in run(f"election draft {file}", 6)
+    assert "warning" not in run(f"election draft {with_named_answers(file)}")
+
+
+def test_ambiguous_file_is_refused_without_the_draft_command_too(run, client, folder):
+    held = election_file("held", UNKNOWN, 'key_holder = "officer"\n')
+    assert "only their order says" in run(f"election announce {held} --yes", 6)
+    written = read_election_file(election_file("direct", UNKNOWN))
+    with pytest.raises(LocalError, match="only their order says"):
+        drafting.save_draft(client, folder, written)
+    with pytest.raises(LocalError, match="only their order says"):
+        drafting.create(client, written)
+
+
+def test_older_draft_with_yes_and_no_as_candidates_does_not_open(run, client):
+    definition = read_election_file(election_file("older", UNKNOWN)).definition
+    [warning] = client.put_draft("older", replace(definition, questions=(YES_OR_NO,))).warnings
+    assert "Yes and No would be counted like candidates" in warning
+    assert 'write method = "motion"' in run("election announce older --yes", 6)
+
+
+def test_create_makes_a_motion_of_yes_and_no_and_a_tie_rejects_it(run, client):
+    create = "election create --group members --for 1h --lasting-codes"
+    assert "remove it" in run(f"{create} chair --choice Ann --choice Abstain", 6)
+    assert "seats = 2" in run(f"{create} 'Elect 2 auditors' --choice Ann --choice Ben", 6)
+    run(f"{create} fee --choice No --choice Yes --close-when-all-voted")
+    for name, choice in (("Ada", "Yes"), ("Bob", "No")):
+        Path("code").write_text(CodeList(Path("letters.csv"))[name].code)
+        run(f"vote fee {choice} --code-from code")
+    assert client.get_election("fee").turnout.voted == 2
+    assert "Rejected: 1 yes, 1 no" in run("election result fee --wait")
+
+
+def test_meeting_refuses_new_ambiguous_votes_and_keeps_those_that_it_has(run, client):
+    file = Path("kept.toml")
+    head = 'name = "kept"\ngroups = ["members"]\n'
+    vote = '[[questions]]\ntext = "Fee?"\nchoices = ["Yes", "No"]\n'
+    file.write_text(head + vote)
+    assert 'write method = "motion"' in run(f"meeting create {file}", 6)
+    file.write_text(head)
+    run(f"meeting create {file}")
+    draft = VoteDraft("Fee?", (YES_OR_NO,))
+    with pytest.raises(LocalError, match="like candidates"):
+        agenda.add_vote(client, client.get_meeting("kept"), draft)
+    assert "leave out --candidate" in run("meeting add kept Fee? --candidate Yes --candidate No", 2)
+    two = "meeting add kept 'Elect two' --candidate Ann --candidate Ben --candidate Cyn"
+    assert "--seats 2" in run(two, 2)
+
+    assert client.put_vote("kept", draft)  # as an older release did
+    file.write_text(head + vote)
+    run(f"meeting create {file}")
+    run(f"{two} --seats 2")
+    assert "remove it" in run("meeting reword kept 2 --candidate Ann --candidate Abstain", 2)
+    run("meeting reword kept 1 --position 2")
 
 
 @pytest.mark.usefixtures("run")
@@ -116,11 +182,12 @@ def test_a_program_is_warned_of_unknown_words_unless_it_has_checked_them(client)
 
 
 def test_a_meetings_answers_are_named_by_options(run):
-    assert "warning: liitto-1: by position" in run(
-        f"meeting create {meeting_file('liitto', UNKNOWN)}"
-    )
-    listed = run("meeting add liitto Merge? --method motion --candidate Keep --candidate Merge")
+    file = meeting_file("liitto", UNKNOWN)
+    assert "question 1: only their order says" in run(f"meeting create {file}", 6)
+    run(f"meeting create {with_named_answers(file)}")
+    listed = run("meeting add liitto Merge? --method motion --candidate Keep --candidate Merge", 2)
     assert "name them with --yes-answer and --no-answer" in listed
+    run("meeting add liitto Merge? --yes-answer Keep --no-answer Merge")
     named = run("meeting reword liitto 2 --yes-answer Merge --no-answer Keep")
     assert "Merge counts as Yes. Keep counts as No." in named
     assert "position" not in named
@@ -130,7 +197,7 @@ def test_a_meetings_answers_are_named_by_options(run):
 
 def test_a_show_of_hands_refuses_a_word_that_could_mean_either_answer(run):
     file = meeting_file("fusion", '["Against the merger", "For the merger"]')
-    run(f"meeting create {file}")
+    run(f"meeting create {with_named_answers(file)}")
     run("meeting begin fusion")
     run("meeting check-in fusion Ada Bob")
     assert "--total" in run("meeting hands fusion 1 --for 2 --yes", 2)
@@ -140,7 +207,8 @@ def test_a_show_of_hands_refuses_a_word_that_could_mean_either_answer(run):
 
 def test_an_older_draft_is_not_announced_and_an_older_election_warns(run, client, folder):
     with as_older_release():
-        drafting.save_draft(client, folder, read_election_file(election_file("old", WRONG)))
+        file = election_file("old", WRONG, PLAIN + 'codes = "lasting"\n')
+        drafting.save_draft(client, folder, read_election_file(file))
     assert "'Contre' would count as Yes" in run("election announce old --yes", 6)
     with as_older_release():
         run("election announce old --yes")

@@ -116,11 +116,12 @@ def test_a_meeting_is_decided_by_its_rules(folder: Path, desk: httpx2.Client) ->
     form |= {"q0.text": "Raise the fee?", "q0.choices": "Yes\nNo"}
     form |= {"q1.text": "Who shall chair?", "q1.choices": "Ann\nBen\nCyn\nDee"}
     form |= {"q1.majority": "1/2", "q1.majority_is": "more_than", "q1.c0_choice": "Ann"}
+    assert "Make this question a motion" in desk.post("/draft/write", data=form).text
+    form |= {"q0.method": "motion"}
     draft = desk.post("/draft/write", data=form).text
-    assert "a tie would go by lot" in draft
     assert "The quorum cannot be reached" in draft
     form |= {"replaces": hidden(draft, "hash"), "quorum": "2/3"}
-    form |= {"q0.method": "motion", "q0.casting_vote": "yes", "q1.c0_statement": "Long. " * 300}
+    form |= {"q0.casting_vote": "yes", "q1.c0_statement": "Long. " * 300}
     photo = {"q1.c0_upload": ("ann.png", portrait("red"))}
     draft = desk.post("/draft/write", data=form, files=photo).text
     assert "Please check" not in draft

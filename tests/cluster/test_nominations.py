@@ -119,6 +119,15 @@ def close(club):
     club.ada.post("/nominations/close", data={"kind": source.kind, "name": source.name})
 
 
+def assert_stays_shut(club, name):
+    """Check that a draft whose ballot lacks a nominee says so, and cannot be opened."""
+    assert "The ballot differs from the nominations" in club.officer.text
+    club.edit_draft(name, {"q0.choices": "Gus Gray"})
+    refusal = club.officer.press("Open the election", {"sure": "yes"})
+    assert "The ballot differs from the nominations" in refusal
+    club.edit_draft(name, {"q0.choices": "", "q0.nominated": "yes"})
+
+
 def test_nominations_fill_the_ballot_of_an_election(club, name, caplog):
     caplog.set_level(logging.INFO, "quorate_web")
     assert "has no candidates yet" in club.save_draft(name)
@@ -152,7 +161,7 @@ def test_nominations_fill_the_ballot_of_an_election(club, name, caplog):
     club.show_nominee(DAN)
     club.officer.press("They accept", {"statement": "On paper"}, times=2)
     club.edit_draft(name, {"q1.choices": "Hal Hand\nIda Ink"})
-    assert "The ballot differs from the nominations" in club.officer.text
+    assert_stays_shut(club, name)
     club.fill()
 
     chair, treasurer = club.questions(name)

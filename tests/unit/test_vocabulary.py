@@ -102,8 +102,8 @@ def test_answers_are_accepted_only_in_their_order(words):
 
 
 def test_a_draft_gets_the_same_notes(words):
-    assert pitfalls(choices=words.answers.split(";")) == ["yes-no-by-lot", "abstain-elected"]
-    assert pitfalls(choices=["A", "B", words.nobody], seats=2) == ["nobody-elected"]
+    assert pitfalls(choices=words.answers.split(";")) == ["yes-no-candidates"]
+    assert pitfalls(choices=["A", "B", words.nobody], seats=2) == ["nobody-candidate"]
     assert pitfalls(text=words.two_seats) == ["seats-differ"]
     assert pitfalls(text=words.two_seats, seats=2) == []
 
@@ -201,7 +201,7 @@ def test_a_member_list_gets_the_same_suggestions_and_notes(words):
     ],
 )
 def test_a_blank_beside_yes_and_no_is_an_abstention(choices):
-    assert pitfalls(choices=choices) == ["yes-no-by-lot", "abstain-elected"]
+    assert pitfalls(choices=choices) == ["yes-no-candidates"]
 
 
 def test_a_candidate_called_blanco_gets_no_note():

@@ -217,7 +217,8 @@ class Booth:
             raise LocalError(f"{path}: the file of another ballot; name another with --ballot")
         if source.is_given:
             paper = Paper(withdrawn=self.election.withdrawn)
-            vote = source.vote(definition.questions, title=definition.title, paper=paper)
+            unasked = replace(source, review=False)  # the ballot is sealed already
+            vote = unasked.vote(definition.questions, title=definition.title, paper=paper)
             if to_json(vote) != to_json(pending.answers):
                 raise LocalError(
                     f"{path}: this ballot was sealed with another vote, and may already be cast. "

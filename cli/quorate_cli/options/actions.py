@@ -54,10 +54,7 @@ def require_done(result: ActionResult) -> str:
 def print_warnings(warnings: Sequence[str]) -> None:
     """Print warnings about likely typos."""
     for warning in warnings:
-        if getattr(warning, "code", "") == "answers-unnamed":  # it has lines to paste
-            console.print_note(*f"warning: {warning}".split("\n"))
-        else:
-            console.print_note(f"note: {warning}")
+        console.print_note(f"note: {warning}")
 
 
 @contextmanager

@@ -82,7 +82,7 @@ class BallotSource:
     choice_from: Path | None = None
     answers_from: Path | None = None
     review: bool = True
-    """Whether answers from the terminal are shown and confirmed before they are cast."""
+    """Whether answers from the terminal, or for a withdrawn candidate, must be confirmed."""
     write_ins: Sequence[str] = ()
     answers: Mapping[str, object] | None = None
     """This ballot's share of `answers_from`, if that file is read already and has several."""
@@ -126,7 +126,8 @@ class BallotSource:
                 notices_seen=len(details.election.corrections.notices),
                 reload=None if repeated else partial(client.get_election_details, election),
             )
-            vote = self.vote(definition.questions, title=definition.title, paper=paper)
+            source = replace(self, review=False) if repeated and self.is_given else self
+            vote = source.vote(definition.questions, title=definition.title, paper=paper)
             return _shortest_form(definition, vote)
 
     def vote(
@@ -135,13 +136,13 @@ class BallotSource:
         """Return the answers to all questions. If none were given, ask for them."""
         choice = self._given_choice()
         if self.write_ins:
-            return _parse_write_ins(questions, choice, self.write_ins, paper)
+            return _parse_write_ins(questions, choice, self.write_ins, paper, asks=self.review)
         if choice is not None:
-            return _parse_single_choice(questions, choice, paper)
+            return _parse_single_choice(questions, choice, paper, asks=self.review)
         if self.answers_from is not None:
             answers = read_answers(self.answers_from) if self.answers is None else self.answers
             try:
-                return _parse_answers(questions, answers, paper)
+                return _parse_answers(questions, answers, paper, asks=self.review)
             except ValueError as error:
                 raise LocalError(f"{self.answers_from}: {error}") from error
         from quorate_cli.options.ballot_prompts import fill_in  # noqa: PLC0415 - slow to load
@@ -179,19 +180,26 @@ def _check_may_still_vote(
             raise rejected("ALREADY_CAST")
 
 
-def _parse_single_choice(questions: Sequence[Question], choice: str, paper: Paper) -> Answers:
+def _parse_single_choice(
+    questions: Sequence[Question], choice: str, paper: Paper, *, asks: bool
+) -> Answers:
     if len(questions) > 1:
         raise LocalError(f"there are {len(questions)} questions; --answers FILE takes all")
     question = questions[0]
     name = choice_by_number(question, choice, paper.withdrawn_from(question))
     try:
-        return _parse_answers(questions, {question.id: name}, paper)
+        return _parse_answers(questions, {question.id: name}, paper, asks=asks)
     except ValueError:
         raise rejected("CHOICE_NOT_FOUND") from None
 
 
 def _parse_write_ins(
-    questions: Sequence[Question], choice: str | None, names: Sequence[str], paper: Paper
+    questions: Sequence[Question],
+    choice: str | None,
+    names: Sequence[str],
+    paper: Paper,
+    *,
+    asks: bool,
 ) -> Answers:
     """Return the vote with these written names, and perhaps one listed choice."""
     if len(questions) > 1:
@@ -205,7 +213,7 @@ def _parse_write_ins(
     if question.counting_method.cumulative:  # each mention is one vote
         answer = {**Counter(listed), "write_in": Counter(names)}
     try:
-        return _parse_answers(questions, {question.id: answer}, paper)
+        return _parse_answers(questions, {question.id: answer}, paper, asks=asks)
     except ValueError as error:
         raise LocalError(f"{error}; nothing was sent") from None
 
@@ -230,11 +238,17 @@ def read_prepared_vote(questions: Sequence[Question], answers: object, paper: Pa
     return read_vote(relaxed_questions, answers)
 
 
-def _parse_answers(questions: Sequence[Question], answers: object, paper: Paper) -> Answers:
-    """Return a prepared vote as it is cast, and print any warnings. Raises ValueError."""
+def _parse_answers(
+    questions: Sequence[Question], answers: object, paper: Paper, *, asks: bool
+) -> Answers:
+    """Return a prepared vote as it is cast. Raises ValueError.
+
+    With `asks`, a vote for a candidate who has withdrawn must be confirmed.
+    """
     vote = read_prepared_vote(questions, answers, paper)
     if paper.names_withdrawn(questions, vote):
         console.warn("the ballot names a candidate who has withdrawn; it is counted without them")
+        prompts.confirm("Cast it like this?", yes=not asks)
     if any(split_answer(answer)[1] for answer in vote):
         console.print_note(WRITE_IN_NOTICE)
     completed = paper.completed(questions, vote)

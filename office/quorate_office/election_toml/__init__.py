@@ -9,6 +9,12 @@ out how people voted.
 """
 
 from quorate_client import SealedTerms, WrittenElection
+from quorate_office.election_toml.ambiguities import (
+    Ambiguity,
+    find_ambiguities,
+    require_true_candidates,
+    require_unambiguous,
+)
 from quorate_office.election_toml.details import read_attachment, write_attachments
 from quorate_office.election_toml.errors import ElectionFileError, Table, describe_error
 from quorate_office.election_toml.formatting import (
@@ -26,7 +32,6 @@ from quorate_office.election_toml.keys import (
 from quorate_office.election_toml.lines import line_of
 from quorate_office.election_toml.named_answers import (
     names_answers,
-    unnamed_warning,
     with_listed_answers,
 )
 from quorate_office.election_toml.parsing import (
@@ -39,7 +44,12 @@ from quorate_office.election_toml.parsing import (
     read_toml_file,
 )
 from quorate_office.election_toml.sample import example
-from quorate_office.election_toml.sealed_terms import read_sealed_terms, sealed_table
+from quorate_office.election_toml.sealed_terms import (
+    read_sealed_terms,
+    sealed_table,
+    usual_complaints,
+    with_usual_complaints,
+)
 
 __all__ = [
     "ACCESS_FIELDS",
@@ -47,6 +57,7 @@ __all__ = [
     "SEALED_FIELDS",
     "TERMS",
     "USUAL_PAPER_DAYS",
+    "Ambiguity",
     "ElectionFileError",
     "SealedTerms",
     "Table",
@@ -55,6 +66,7 @@ __all__ = [
     "common_quorum",
     "describe_error",
     "example",
+    "find_ambiguities",
     "format_election_file",
     "line_of",
     "names_answers",
@@ -67,8 +79,11 @@ __all__ = [
     "read_sealed_terms",
     "read_time",
     "read_toml_file",
+    "require_true_candidates",
+    "require_unambiguous",
     "sealed_table",
-    "unnamed_warning",
+    "usual_complaints",
     "with_listed_answers",
+    "with_usual_complaints",
     "write_attachments",
 ]

@@ -10,11 +10,12 @@ from quorate_client import LoginId, SealedTerms
 from quorate_client.validation import format_duration
 from quorate_counting.answer_words import answers_field, misplaced, named_answers, unsure
 from quorate_counting.definition import PUBLIC, Definition
+from quorate_counting.pitfalls import other_seats
 from quorate_counting.questions import MOTION_CHOICES, YES_NO_GRADES, Question
 from quorate_counting.rules import Quorum
 from quorate_office.election_toml.errors import Table
 from quorate_office.election_toml.keys import ACCESS_FIELDS, ANSWER_FIELDS, TERMS
-from quorate_office.election_toml.sealed_terms import sealed_table
+from quorate_office.election_toml.sealed_terms import sealed_table, usual_complaints
 from quorate_office.election_toml.voters import written_voter
 
 
@@ -43,7 +44,10 @@ def format_election_file(
     if definition.paper_s:
         settings["paper"] = format_duration(timedelta(seconds=definition.paper_s))
     lines += format_pairs({key: settings[key] for key in TERMS + ACCESS_FIELDS if key in settings})
-    lines += format_pairs(sealed_table(sealed))
+    sealed_settings = sealed_table(sealed)
+    if sealed is not None and sealed.key_holder and usual_complaints(definition.questions):
+        sealed_settings.setdefault("complaints", 0)
+    lines += format_pairs(sealed_settings)
     quorum = common_quorum(definition.questions)
     if quorum:
         lines.append(f"quorum = {_format_value(quorum.as_json())}")
@@ -51,7 +55,7 @@ def format_election_file(
         lines.append(f"description = {_format_text(definition.description)}")
     for question in definition.questions:
         groups = (question_groups or {}).get(question.id, ())
-        lines += _format_question(question, groups, has_common_quorum=bool(quorum))
+        lines += _format_question(question, definition, groups)
     return "\n".join(lines) + "\n"
 
 
@@ -61,12 +65,14 @@ def format_voter(voter: str | LoginId) -> str:
 
 
 def _format_question(
-    question: Question, groups: Sequence[str], *, has_common_quorum: bool
+    question: Question, definition: Definition, groups: Sequence[str]
 ) -> list[str]:
     """Return a question's lines: its id, text and choices, then other settings, then details."""
     settings = question_settings(question)
-    if has_common_quorum:
+    if common_quorum(definition.questions):
         del settings["quorum"]
+    if other_seats(question, definition.title, is_only_question=len(definition.questions) == 1):
+        settings["seats"] = question.seats
     details = cast("dict[str, Table]", settings.pop("details", {}))
     # Only a list can keep the wrong order that an older election may have.
     if unsure(question) and not misplaced(question):

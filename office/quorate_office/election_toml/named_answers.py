@@ -1,7 +1,7 @@
 """The keys `yes`, `no` and `abstain`, which name what a question's answers mean.
 
 A definition has only the list `choices` or `grades`, whose order decides. So the keys become that
-list, and only the reader of the file can warn of a list that may be in the wrong order.
+list, and only the reader of the file can refuse a list that may be in the wrong order.
 """
 
 from typing import cast
@@ -9,7 +9,6 @@ from typing import cast
 from quorate_common.messages import Message
 from quorate_counting.answer_words import (
     answers_field,
-    describe_unsure,
     named_answers,
     sure_meaning,
 )
@@ -58,12 +57,15 @@ def named_place(election: Table, place: FieldPath) -> FieldPath:
             return place
 
 
-def unnamed_warning(question: Question, subject: str, number: int = 1) -> Message:
-    """Return the warning for a list with unsure answers. Its further lines are to be pasted."""
-    advice = f"replace {answers_field(question)} with these lines, and swap any that are wrong:"
-    lines = [f"{subject}: {describe_unsure(question)}; {advice}"]
-    lines += [f"    {line}" for line in format_pairs({**named_answers(question)})]
-    return Message("\n".join(lines), code="answers-unnamed", number=number)
+def unnamed_problem(question: Question) -> str:
+    """Return the refusal of a list with unsure answers, with the lines for either meaning."""
+    named = named_answers(question)
+    options = [named]
+    if not sure_meaning(named["yes"]) and not sure_meaning(named["no"]):
+        options.append(named | {"yes": named["no"], "no": named["yes"]})
+    lines = ", or with ".join(" and ".join(format_pairs({**option})) for option in options)
+    field = answers_field(question)
+    return f"only their order says what the answers mean; replace {field} with the lines {lines}"
 
 
 def _method_of(table: Table) -> CountingMethod | None:

@@ -5,7 +5,7 @@ validates. Every error is traced back to its `place` in the file, so that it can
 """
 
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from datetime import date, datetime, timedelta
 from difflib import get_close_matches
@@ -20,10 +20,10 @@ from quorate_client.padding import padded_length
 from quorate_client.validation import parse_duration, parse_time
 from quorate_common.files.parsing import ParseError, decode_text, parse_toml
 from quorate_common.messages import Message, message_of
-from quorate_counting.answer_words import answers_field, check_answer_order, unsure
 from quorate_counting.definition import MAX_PAPER_S, PUBLIC, Definition, DefinitionError
 from quorate_counting.people import without_needless_statement
-from quorate_counting.questions import Question, QuestionError
+from quorate_counting.questions import Question
+from quorate_office.election_toml.ambiguities import Ambiguity, find_ambiguities
 from quorate_office.election_toml.details import AttachmentCollector
 from quorate_office.election_toml.errors import ElectionFileError, FieldPath, Table, describe_error
 from quorate_office.election_toml.keys import (
@@ -39,12 +39,10 @@ from quorate_office.election_toml.keys import (
 from quorate_office.election_toml.lines import line_of
 from quorate_office.election_toml.named_answers import (
     named_place,
-    names_answers,
-    unnamed_warning,
     with_listed_answers,
 )
 from quorate_office.election_toml.question_groups import has_question_groups, split_table
-from quorate_office.election_toml.sealed_terms import read_sealed_terms
+from quorate_office.election_toml.sealed_terms import read_sealed_terms, with_usual_complaints
 from quorate_office.election_toml.syntax import describe_syntax_error
 from quorate_office.election_toml.voters import implied_fields, read_voters, require_ordinary_ballot
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, find_confusable_pair, legibility_error
@@ -67,17 +65,12 @@ def read_draft_file(path: Path) -> WrittenElection:
 def parse_draft_table(table: Table, folder: Path | None = None) -> WrittenElection:
     """Like `parse_election_table`, for an election that is not announced yet.
 
-    It also refuses answers in the wrong order, which the file of an older election may have, and a
+    It also refuses ambiguous questions, which the file of an older election may have, and a
     secret ballot that would be too long.
     """
     written = parse_election_table(table, folder)
-    for number, question in enumerate(written.definition.questions):
-        try:
-            check_answer_order(question)
-        except QuestionError as problem:
-            place = ("questions", number, answers_field(question))
-            reason = str(problem).partition(": ")[2]
-            raise ElectionFileError(place, Message(reason, problem.code)) from None
+    for index, ambiguity in _ambiguities(written.definition, table):
+        raise ElectionFileError(("questions", index, ambiguity.key), ambiguity.reason)
     if written.sealed is not None:
         for part in written.parts or [written]:
             _check_ballot_fits(part.definition.questions, written.definition.questions)
@@ -124,11 +117,14 @@ def parse_election_table(table: Table, folder: Path | None = None) -> WrittenEle
     try:
         check_headings(table)
         check_keys(table, (), ELECTION_FIELDS)
-        if has_question_groups(table):
-            return _parse_parts(table, folder)
-        return _parse_election(table, folder)
+        parse = _parse_parts if has_question_groups(table) else _parse_election
+        written = parse(with_usual_complaints(table), folder)
     except ElectionFileError as problem:
         raise ElectionFileError(named_place(table, problem.place), message_of(problem)) from None
+    ambiguities = (
+        ambiguity.about(index + 1) for index, ambiguity in _ambiguities(written.definition, table)
+    )
+    return replace(written, warnings=tuple(ambiguities))
 
 
 def _parse_parts(table: Table, folder: Path | None) -> WrittenElection:
@@ -155,8 +151,7 @@ def _parse_parts(table: Table, folder: Path | None) -> WrittenElection:
         first,
         definition=replace(first.definition, questions=questions, groups=tuple(sorted(groups))),
         attachments={key: file for part in parts for key, file in part.attachments.items()},
-        warnings=_answer_warnings(questions, cast("list[Table]", table["questions"])),
-        parts=tuple(replace(part, warnings=()) for part in parts),
+        parts=tuple(parts),
     )
 
 
@@ -206,7 +201,6 @@ def _parse_election(table: Table, folder: Path | None) -> WrittenElection:
         _check_texts([text_on_one_line], ("questions", index, "text"))
         _check_added_choice(question, ("questions", index))
     ignores_weights = table.get("weighted") is False
-    warnings = _answer_warnings(definition.questions, cast("list[Table]", questions))
     is_public = table.get("audience") == PUBLIC
     return WrittenElection(
         name,
@@ -214,19 +208,20 @@ def _parse_election(table: Table, folder: Path | None) -> WrittenElection:
         sealed,
         files.contents,
         ignores_weights,
-        warnings,
-        voters,
+        voters=voters,
         is_public=is_public,
     )
 
 
-def _answer_warnings(questions: Sequence[Question], tables: Sequence[Table]) -> tuple[Message, ...]:
-    """Warn of the questions that list unsure answers, and do not name their meaning."""
-    warnings: list[Message] = []
-    for number, (question, table) in enumerate(zip(questions, tables, strict=True), 1):
-        if unsure(question) and not names_answers(table):
-            warnings.append(unnamed_warning(question, f"question {number}", number))
-    return tuple(warnings)
+def _ambiguities(definition: Definition, table: Table) -> Iterator[tuple[int, Ambiguity]]:
+    """Yield each ambiguity after the index of its question."""
+    tables = cast("list[Table]", table["questions"])
+    is_only = len(tables) == 1
+    for index, question in enumerate(definition.questions):
+        for ambiguity in find_ambiguities(
+            question, tables[index], definition.title, is_only_question=is_only
+        ):
+            yield index, ambiguity
 
 
 def _read_name(table: Table) -> str:

@@ -1,7 +1,7 @@
 """Reads and writes the settings of a sealed election."""
 
 from base64 import b64decode, b64encode
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from datetime import timedelta
 from typing import cast
@@ -11,7 +11,8 @@ from quorate_client import SealedTerms
 from quorate_client.models import DAY_S
 from quorate_client.validation import format_duration, parse_duration
 from quorate_common.messages import Message
-from quorate_office.election_toml.errors import ElectionFileError, FieldPath
+from quorate_counting.questions import Question
+from quorate_office.election_toml.errors import ElectionFileError, FieldPath, Table
 from quorate_office.election_toml.keys import SEALED_FIELDS
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, find_confusable_pair, legibility_error
 from quorate_record.formats.definition import (
@@ -33,6 +34,8 @@ SEALING_MISSING = (
     'trustees = ["Ann", "Ben", "Cyn"] to keep ballots secret unless most of '
     "these people conspire, or sealed = false to accept that a node's operator can read them"
 )
+_WRITE_IN_COMPLAINTS_S = DAY_S
+"""Time for members to check the key holder's review of write-ins, before it becomes final."""
 _PLAIN_ONLY = ("export", "publish_by_hand", "revote", "turnout")
 _TERM_KEYS = tuple(key for key in SEALED_FIELDS if key != "sealed")
 
@@ -59,6 +62,23 @@ def read_sealed_terms(table: Mapping[str, object]) -> SealedTerms | None:
         reason = "a sealed election has one name, which voters read and type: leave the title out"
         raise ElectionFileError(("title",), reason)
     return _parse_sealed_terms(table)
+
+
+def usual_complaints(questions: Iterable[Question]) -> int:
+    """Return the seconds for complaints that a key holder's election gets by saying nothing."""
+    return _WRITE_IN_COMPLAINTS_S if any(question.write_ins for question in questions) else 0
+
+
+def with_usual_complaints(table: Table) -> Table:
+    """Return a file's table with `usual_complaints`, which all parts of a set must share."""
+    questions = table.get("questions")
+    if "key_holder" not in table or "complaints" in table or not isinstance(questions, list):
+        return table
+    for question in cast("list[object]", questions):
+        if isinstance(question, dict) and cast("Table", question).get("write_ins"):
+            period = timedelta(seconds=_WRITE_IN_COMPLAINTS_S)
+            return table | {"complaints": format_duration(period)}
+    return table
 
 
 def _check_who_opens(table: Mapping[str, object]) -> None:

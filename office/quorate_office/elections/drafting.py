@@ -29,9 +29,15 @@ from quorate_counting.definition import LASTING_CODES, Definition
 from quorate_counting.questions import attachments_of
 from quorate_office import terms
 from quorate_office.code_count import begin_count
-from quorate_office.election_toml import Table, read_attachment, write_attachments
+from quorate_office.election_toml import (
+    Table,
+    read_attachment,
+    require_true_candidates,
+    require_unambiguous,
+    write_attachments,
+)
 from quorate_office.elections.refusals import EndPassedError, Refused
-from quorate_office.nomination_checks import require_candidates
+from quorate_office.nomination_checks import require_nominees
 from quorate_office.nomination_records import Source, SourceKind, forget_call
 from quorate_office.paper_tellers import register_paper
 from quorate_office.roll import intents, named_voters
@@ -152,6 +158,7 @@ def save_draft(
     of `codes`, by default that of the folder.
     """
     _require_one_election(written)
+    require_unambiguous(written)
     written = terms.settle(client, folder, written)
     if not written.definition.named_voters:
         return _save_definition(client, folder, written, replaces)
@@ -225,7 +232,9 @@ def announce(  # noqa: PLR0913 - a draft, and what its electorate needs
         if draft.definition_hash != seen:
             return ActionResult(ActionOutcome.DRAFT_CHANGED)
         definition = definition_of(draft)
-        require_candidates(definition.questions)
+        require_true_candidates(definition.questions, definition.title)
+        source = Source(SourceKind.DRAFT, name)
+        require_nominees(client, _folder_of(codes), source, definition.questions)
         require_weighting(client, _folder_of(codes), definition)
         if share_settings(codes).is_changing and definition.uses_weights:
             settled_unit(codes)  # raises while the unit of the members' shares is being changed
@@ -372,7 +381,10 @@ def create(
         return _DONE
     if so_far.is_blocked:
         return ActionResult(ActionOutcome.DRAFT_CHANGED)
-    require_weighting(client, _folder_of(codes), written.definition)  # before it leaves a draft
+    # These refusals come before it leaves a draft.
+    require_unambiguous(written)
+    require_true_candidates(written.definition.questions, written.definition.title)
+    require_weighting(client, _folder_of(codes), written.definition)
     members = list[Member]()
     if written.definition.named_voters:
         members = named_voters.resolve(client, codes, written.voters)

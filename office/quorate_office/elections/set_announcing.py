@@ -32,7 +32,6 @@ from quorate_office.code_count import begin_count
 from quorate_office.election_toml import read_attachment, write_attachments
 from quorate_office.elections import drafting, set_drafts
 from quorate_office.lan import require_https
-from quorate_office.nomination_checks import require_candidates
 from quorate_office.paper_tellers import register_paper
 from quorate_office.roll import intents
 from quorate_office.roll.credentials import CodeList
@@ -99,7 +98,7 @@ def announce(  # noqa: PLR0913 - the officer's answers
             if seen not in {None, reviewed.seen}:
                 return ActionResult(ActionOutcome.DRAFT_CHANGED)
             reviewed.require_no_problem()
-            require_candidates(written.definition.questions)
+            setups.require_ballot(client, setup, written)
             key = None
             if written.sealed is not None:
                 require_https((setup.codes_file or setup.file).parent, written.definition.groups)

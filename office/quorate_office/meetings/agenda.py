@@ -6,6 +6,7 @@ from quorate_client import ActionOutcome, Client, Meeting, MeetingVote, VoteResu
 from quorate_client.errors import local_error
 from quorate_common.messages import Message
 from quorate_office.agenda_numbers import amendment_name
+from quorate_office.election_toml import require_true_candidates
 from quorate_office.elections.closing import Doubt
 from quorate_office.meetings.amendments import note_rewording
 from quorate_office.meetings.doubts import Accepts, require_accepted
@@ -18,7 +19,7 @@ from quorate_office.meetings.rewording import (
     plan_rewording,
     record_rewording,
 )
-from quorate_office.meetings.votes import is_unopened
+from quorate_office.meetings.votes import is_unopened, with_new_choices
 from quorate_office.meetings.weighting import keep_rule
 from quorate_record.meetings import MAX_MEETING_VOTES, VoteDraft
 
@@ -35,6 +36,7 @@ def add_vote(  # noqa: PLR0913 - a vote and its place
     """Prepare a vote, by default as the last. A repeat with its `name` or `action_id` adds none."""
     if meeting.item(name):
         return VoteResult(ActionOutcome.DONE, name=name)
+    require_true_candidates(draft.questions)
     position = min(position, MAX_MEETING_VOTES)
     result = client.put_vote(
         meeting.name, draft, name=name, position=position, act_id=action_id, answers_checked=True
@@ -92,6 +94,7 @@ def reword_vote(  # noqa: PLR0913 - a vote, its place, and what the officer saw
     old_digest = vote.draft.digest
     if seen not in {None, old_digest.hex()} and old_digest != draft.digest:
         raise MeetingRefused(ActionOutcome.DRAFT_CHANGED)
+    require_true_candidates(with_new_choices(draft, vote))
     rewording = plan_rewording(client, folder, meeting, vote, draft)
     check_meaning(folder, rewording, is_correction=is_correction)
     record_rewording(client, folder, meeting, rewording, is_correction=bool(is_correction))

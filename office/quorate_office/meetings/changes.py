@@ -32,12 +32,13 @@ from quorate_common.data_format import (
     DataFormat,
 )
 from quorate_counting.questions import needs_format_8, needs_format_9
+from quorate_office.election_toml import require_true_candidates
 from quorate_office.elections.drafting import election_or_empty
 from quorate_office.mail.mailings import take_up_invitation
 from quorate_office.meetings import roll_calls
 from quorate_office.meetings.codes import creating, follow_members
 from quorate_office.meetings.refusals import MeetingRefused, require
-from quorate_office.meetings.votes import is_unopened
+from quorate_office.meetings.votes import is_unopened, with_new_choices
 from quorate_office.meetings.weighting import can_store_rule, follow_rule, rule_of, sorts_by_weight
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.shares.units import check_rules, with_unit_of
@@ -199,6 +200,7 @@ def _check_votes(client: Client, known: Meeting | None, changed: Mapping[str, Vo
         raise _refusal(ActionOutcome.MEETING_FULL, reason)
     for name, draft in changed.items():
         validation.answer_order(draft.questions)
+        require_true_candidates(with_new_choices(draft, votes.get(name)))
         if name not in votes:
             with suppress(NotFound):
                 client.get_election(name)

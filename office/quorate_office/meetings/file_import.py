@@ -27,7 +27,7 @@ from quorate_office.meetings.rewording import (
     plan_rewording,
     record_rewording,
 )
-from quorate_office.meetings.votes import is_unopened
+from quorate_office.meetings.votes import is_unopened, with_new_choices
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.shares.units import with_unit_of
@@ -68,6 +68,7 @@ def save_meeting(
     name = written.name
     folder = Path() if codes is None else codes.path.parent
     known = find_meeting(client, name)
+    _refuse_ambiguities(written, known)
     written = _settled(written, known)
     drafts = _drafts_with_exclusions(client, codes, written)
     terms = replace(written.terms, weighted=_rule_to_store(client, known, written))
@@ -113,6 +114,15 @@ def _follow_change(
         note_rewording(client, folder, before, vote, drafts[vote.name])
     if written.terms.weighted:
         weighting.keep_rule(client, before)
+
+
+def _refuse_ambiguities(written: WrittenMeeting, known: Meeting | None) -> None:
+    """Raise LocalError for an ambiguous vote, unless the meeting has it already."""
+    for number, (name, vote) in enumerate(written.votes_by_name.items(), 1):
+        stored = None if known is None else known.item(name)
+        is_retitled = stored is not None and stored.draft.title != vote.draft.title
+        if vote.ambiguities and (is_retitled or with_new_choices(vote.draft, stored)):
+            raise LocalError(vote.ambiguities[0].about(number))
 
 
 def _settled(written: WrittenMeeting, known: Meeting | None) -> WrittenMeeting:

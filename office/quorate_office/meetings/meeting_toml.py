@@ -11,18 +11,17 @@ from pathlib import Path
 from typing import NamedTuple, TypeVar, cast
 from unicodedata import normalize
 
-from quorate_counting.answer_words import unsure
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES, MEMBERS, PUBLIC, Definition
 from quorate_counting.questions import Question
 from quorate_office.election_toml import (
+    Ambiguity,
     ElectionFileError,
     Table,
     check_keys,
-    names_answers,
+    find_ambiguities,
     parse_election_table,
     read_time,
     read_toml_file,
-    unnamed_warning,
 )
 from quorate_office.election_toml.keys import subtable
 from quorate_office.meetings.votes import draft_of
@@ -109,6 +108,8 @@ class WrittenVote(NamedTuple):
     """What to do with the ballots of rare weights: "accept", "withhold", or "" if not stated."""
     counts_ballots: bool = False
     """The file says that the vote's own quorum counts ballots."""
+    ambiguities: Sequence[Ambiguity] = ()
+    """These refuse a new vote. A meeting's file must still work for the votes that it has."""
 
 
 class WrittenMeeting(NamedTuple):
@@ -154,8 +155,6 @@ def _parse(table: Table) -> WrittenMeeting:
         vote = _parse_vote(shared, question, index, small, terms)
         votes.append(vote)
         name = f"{election.name}-{index + 1}"
-        if any(map(unsure, vote.draft.questions)) and not names_answers(question):
-            warnings.append(unnamed_warning(vote.draft.questions[0], name))
         if "small" in question and not vote.draft.secret:
             warnings.append(f"{name}: small has no effect without secret = true")
     if small and not any(vote.draft.secret for vote in votes):
@@ -218,7 +217,8 @@ def _parse_vote(
     draft = draft_of(question, title=title, secret=secret, weighted=weighted)
     draft = replace(draft, count_every_ballot=secret and small == "accept", roll_call=roll_call)
     names = [str(name) for name in excluded]
-    return WrittenVote(_as_stored(draft, place), names, small, _counts_ballots(table))
+    ambiguities = list(find_ambiguities(question, table, draft.title))
+    return WrittenVote(_as_stored(draft, place), names, small, _counts_ballots(table), ambiguities)
 
 
 def _parse_question(shared: Table, table: Table, place: _Place, *, weighted: bool) -> Question:

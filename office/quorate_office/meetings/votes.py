@@ -158,6 +158,15 @@ def items_meant_by(meeting: Meeting, which: str) -> list[MeetingVote]:
     return in_place + [item for item in numbered if item not in in_place]
 
 
+def with_new_choices(draft: VoteDraft, stored: MeetingVote | None) -> list[Question]:
+    """Return a draft's questions, without those that its vote asks already with these choices."""
+    old_questions = () if stored is None else stored.draft.questions
+    asked = [(question.rule, question.choices) for question in old_questions]
+    return [
+        question for question in draft.questions if (question.rule, question.choices) not in asked
+    ]
+
+
 def current_vote(meeting: Meeting) -> MeetingVote | None:
     """Return the vote that was opened or announced last, unless its opening was interrupted."""
     announced = (vote for vote in meeting.votes if vote.state == VoteState.OPENING and vote.sealed)

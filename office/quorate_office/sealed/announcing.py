@@ -30,7 +30,6 @@ from quorate_counting.definition import ELECTION_CODES, LASTING_CODES
 from quorate_counting.display import quoted
 from quorate_office.code_count import begin_count
 from quorate_office.lan import require_https
-from quorate_office.nomination_checks import require_candidates
 from quorate_office.roll import intents
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates import writing
@@ -313,7 +312,7 @@ def _require_ready(client: Client, setup: SetupFolder, written: WrittenElection)
     """Run the guards that come before the voters are fixed."""
     definition = written.definition
     setups.require_future_end(client, setup, written)
-    require_candidates(definition.questions)
+    setups.require_ballot(client, setup, written)
     require_openable(written, count_weights(client, definition.groups, setup.file.parent))
     _require_https(setup, definition.groups)
 

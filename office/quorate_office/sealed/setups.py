@@ -33,7 +33,8 @@ from quorate_client.validation import from_microseconds
 from quorate_common.messages import Message
 from quorate_counting.pitfalls import find_pitfalls
 from quorate_office.election_sets import election_or_set
-from quorate_office.election_toml import read_election_file
+from quorate_office.election_toml import read_election_file, require_unambiguous
+from quorate_office.nomination_checks import require_nominees
 from quorate_office.nomination_records import Source, SourceKind, forget_call
 from quorate_office.roll import named_voters
 from quorate_office.roll.directory import Member
@@ -73,6 +74,7 @@ def draft(client: Client, setup: SetupFolder) -> Drafted:
                 code="setup-frozen",
             )
         require_future_end(client, setup, written)
+        require_unambiguous(written)  # before trustees make their keys
         if is_taken(client, written.name):
             return Drafted(ActionResult(ActionOutcome.NAME_TAKEN))
         warnings = draft_warnings(client, setup, written)
@@ -293,13 +295,22 @@ def draft_warnings(client: Client, setup: SetupFolder, written: WrittenElection)
         Message(pitfall.text, pitfall.code, **pitfall.params)
         for pitfall in find_pitfalls(definition, weights)
     ]
-    warnings += written.warnings
+    known_codes = {warning.code for warning in warnings}
+    warnings += [ambiguity for ambiguity in written.warnings if ambiguity.code not in known_codes]
     if definition.uses_weights and written.sealed:
         warn = secret_weights_warning if definition.counts_by_weight else quorum_weights_warning
         warning = warn(weights, definition.weight_unit, written.sealed.min_class)
         if warning:
             warnings.append(warning)
     return warnings
+
+
+def require_ballot(client: Client, setup: SetupFolder, written: WrittenElection) -> None:
+    """Refuse a file whose questions are ambiguous, or lack candidates."""
+    require_unambiguous(written)
+    folder = (setup.codes_file or setup.file).parent
+    source = Source(SourceKind.FILE, setup.file.name)
+    require_nominees(client, folder, source, written.definition.questions)
 
 
 def require_future_end(client: Client, setup: SetupFolder, written: WrittenElection) -> None:

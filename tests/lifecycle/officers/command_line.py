@@ -73,7 +73,7 @@ def _election_file(election):
     if election.kind == "plain":
         terms |= {"sealed": False, "title": election.name}
     elif election.kind == "secret":
-        terms["key_holder"] = "officer"
+        terms |= {"key_holder": "officer", "complaints": 0}  # the model confirms without waiting
     else:
         terms |= {"wait_board": 0, "wait_last": 0, "complaints": 0}
         terms |= {"trustees": TRUSTEES, "min_class": MIN_BALLOTS, "min_cast": MIN_BALLOTS}

@@ -9,7 +9,6 @@ from quorate_counting.pitfalls import find_pitfalls
 
 MOTION = {"method": "motion", "choices": ["Yes", "No", "Abstain"]}
 SIXTY = {1: 60}
-WEIGHTED = {1: 50, 3: 10}
 
 
 def codes(question: Mapping[str, object], weights: Mapping[int, int], **terms: object) -> list[str]:
@@ -23,16 +22,16 @@ def codes(question: Mapping[str, object], weights: Mapping[int, int], **terms: o
     [
         ({}, []),
         (MOTION, []),
-        ({"choices": ["Ja", "nein"]}, ["yes-no-by-lot"]),
-        ({"choices": ["Yes", "No"], "ties": "none"}, ["yes-no-elected"]),
-        ({"choices": ["Yes", "No", "Abstain"]}, ["yes-no-by-lot", "abstain-elected"]),
-        ({"choices": ["Ann", "Enthaltung"], "method": "irv"}, ["abstain-elected"]),
+        ({"choices": ["Ja", "nein"]}, ["yes-no-candidates"]),
+        ({"choices": ["Yes", "No"], "ties": "none"}, ["yes-no-candidates"]),
+        ({"choices": ["Yes", "No", "Abstain"]}, ["yes-no-candidates"]),
+        ({"choices": ["Ann", "Enthaltung"], "method": "irv"}, ["abstain-candidate"]),
         ({"choices": ["Yes", "No", "Maybe"]}, []),
-        ({"choices": ["Yes, raise it", "No (keep it)"]}, ["yes-no-by-lot"]),
-        ({"choices": ["Aye", "Nay", "I abstain"]}, ["yes-no-by-lot", "abstain-elected"]),
+        ({"choices": ["Yes, raise it", "No (keep it)"]}, ["yes-no-candidates"]),
+        ({"choices": ["Aye", "Nay", "I abstain"]}, ["yes-no-candidates"]),
         ({"choices": ["Yes, in May", "Yes, in June", "No"]}, []),
-        ({"choices": ["Ann", "Ben", "RON"], "seats": 2}, ["nobody-elected"]),
-        ({"choices": ["Ann", "Ben", "None of the above"], "seats": 2}, ["nobody-elected"]),
+        ({"choices": ["Ann", "Ben", "RON"], "seats": 2}, ["nobody-candidate"]),
+        ({"choices": ["Ann", "Ben", "None of the above"], "seats": 2}, ["nobody-candidate"]),
         ({"choices": ["Ann", "Ben", "RON"], "seats": 2, "none_of_the_above": "RON"}, []),
         ({"choices": ["Ann", "Ben", "Ron"], "seats": 2}, []),
         ({"choices": ["Ann", "Ben", "RON"]}, []),
@@ -106,10 +105,3 @@ def test_a_text_that_states_another_number_of_seats_gets_a_warning(text: str) ->
 )
 def test_numbers_that_do_not_count_seats_get_no_warning(text: str) -> None:
     assert codes({"text": text, "method": "approval"}, SIXTY) == []
-
-
-def test_unequal_weights_get_a_warning_unless_the_election_states_its_weighting() -> None:
-    assert codes({}, WEIGHTED) == ["weights-ignored"]
-    assert codes({}, WEIGHTED, weighted=True) == []
-    assert codes({"weighted": True}, WEIGHTED) == []
-    assert codes({"weighted": False}, WEIGHTED) == []

@@ -1,4 +1,4 @@
-"""A file names what its answers mean, and a list of unsure ones gets a warning."""
+"""A file names what its answers mean, and a list of unsure ones is refused."""
 
 import json
 import re
@@ -71,23 +71,24 @@ def test_named_and_sure_answers_get_no_warning_also_when_written_back(
     assert not read_draft_file(copy).warnings
 
 
+def options_for(read, lines):
+    """Return the lines of each option that the refusal of these lines offers."""
+    with pytest.raises(LocalError, match="only their order says") as refusal:
+        read(lines)
+    _, _, advice = str(refusal.value).partition(" with the lines ")
+    return [option.replace('" and ', '"\n') for option in advice.split(", or with ")]
+
+
 @pytest.mark.parametrize(("first", "second"), REVERSED)
-def test_an_unsure_list_gets_a_warning_whose_lines_replace_it(read, first, second):
-    written = read(MOTION + listed("choices", first, second))
-    [warning] = written.warnings
-    sentence, lines = warning.split("\n", 1)
-    assert sentence.startswith("question 1: by position alone")
-    pasted = read(MOTION + lines)
-    assert pasted == written
-    assert not pasted.warnings
+def test_an_unsure_list_is_refused_with_the_lines_for_each_meaning(read, first, second):
+    options = options_for(read, MOTION + listed("choices", first, second))
+    choices = [read(MOTION + lines).definition.questions[0].choices for lines in options]
+    assert choices == ([(first, second)] if first == "Yes" else [(first, second), (second, first)])
 
 
-def test_unsure_grades_get_the_same_warning(read):
-    written = read(EACH + listed("grades", "Approve", "Pass", "Reject"))
-    [warning] = written.warnings
-    assert "'Approve' counts as No" in warning
-    assert "replace grades" in warning
-    assert read(EACH + warning.split("\n", 1)[1]) == written
+def test_unsure_grades_are_refused_too(read):
+    _, swapped = options_for(read, EACH + listed("grades", "Approve", "Pass", "Reject"))
+    assert read(EACH + swapped).definition.questions[0].grades == ("Reject", "Pass", "Approve")
 
 
 @pytest.mark.parametrize(
@@ -111,11 +112,12 @@ def test_a_mistake_in_the_named_form_is_refused_at_its_key(read, lines, problem)
         read(lines)
 
 
-def test_a_meetings_file_names_answers_and_warns_of_a_list(tmp_path):
+def test_a_meetings_file_names_answers_and_finds_a_list_ambiguous(tmp_path):
     file = tmp_path / "agm.toml"
     unsure = MOTION + listed("choices", "Keep", "Amend")
     file.write_text(f'name = "agm"\ngroups = ["g"]\n{QUESTION}{NAMED}{QUESTION}{unsure}')
     written = read_meeting_file(file)
     assert written.votes[0].draft.questions[0].choices == ("Amend", "Keep")
-    [warning] = written.warnings
-    assert warning.startswith("agm-2: by position alone, 'Keep' counts as Yes")
+    assert not written.votes[0].ambiguities
+    [ambiguity] = written.votes[1].ambiguities
+    assert ambiguity.reason.code == "answers-unnamed"

@@ -76,3 +76,22 @@ def test_form_asks_once_about_half_and_keeps_the_answer(desk, cluster, answer, n
     assert desk.post("/draft/write", data=reopened | TYPED).status_code == 200
     [question] = cluster.drafts["vote"].questions
     assert question.required_majority.threshold.needed(6) == needed
+
+
+@pytest.mark.parametrize("choices", ["Yes\nNo", "Nein\nJa\nEnthaltung", "Ann\nAbstain"])
+def test_answers_are_refused_as_candidates(choices):
+    assert refused_field(CHAIR | {"choices": choices}) == "q0.choices"
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("template", ["person", "board"])
+@pytest.mark.parametrize("answer", [{"q0.seats": "4"}, {"q0.seats": "2", "q0.seats_meant": "yes"}])
+def test_form_asks_if_the_wording_speaks_of_other_seats(desk, cluster, template, answer):
+    new = desk.get(f"/draft/new?template={template}").text
+    assert "seats_meant" not in new
+    filled = shown(new) | TYPED | {"q0.text": "Elect four", "q0.choices": CHAIR["choices"]}
+    asked = desk.post("/draft/write", data=filled).text
+    assert 'name="q0.seats_meant"' in asked
+    assert not cluster.drafts
+    desk.post("/draft/write", data=shown(asked) | TYPED | answer)
+    assert cluster.drafts["vote"].questions[0].seats == int(answer["q0.seats"])

@@ -76,7 +76,7 @@ _MAX_DIGITS = 16
 def label_of(field: str) -> Text | None:
     """Return a field's label, with its question's number. None if the field has no label."""
     question_index, name = _FIELD_NAME.findall(field)[0]
-    label = LABELS.get(name.removesuffix("_is"))  # a rule's comparison has the label of the rule
+    label = LABELS.get(re.sub("_(is|meant)$", "", name))  # what the form asks about a field
     if label is None or not question_index:
         return label
     if name == "groups":  # the election has a field of that name too

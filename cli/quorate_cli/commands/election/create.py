@@ -1,5 +1,6 @@
 """Elections with one question: `quorate election create`, and `creators`, who may use it."""
 
+from collections.abc import Sequence
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Annotated
@@ -53,9 +54,10 @@ from quorate_client import (
     validation,
 )
 from quorate_counting.definition import LASTING_CODES, Definition
-from quorate_counting.pitfalls import find_pitfalls
+from quorate_counting.pitfalls import motion_choices
 from quorate_counting.questions import Question
 from quorate_office import terms
+from quorate_office.election_toml import find_ambiguities
 from quorate_office.elections import drafting
 from quorate_office.roll.voter_counts import count_weights
 
@@ -134,7 +136,8 @@ def create(  # noqa: PLR0913 - an election has that many properties
 
     For the registrar, and for voters allowed by `quorate election creators`. For several questions,
     rankings or other rules, use `quorate election draft`. You are asked to confirm if something
-    looks like a typo, such as a group with no members.
+    looks like a typo, such as a group with no members. If the registrar's choices are Yes and No,
+    it is a motion, which a tie rejects.
 
     Among imported members, the registrar's election has a fixed list of voters and its own codes,
     and only members can read it. A voter's election is public, and has only --group and --choice.
@@ -153,7 +156,7 @@ def create(  # noqa: PLR0913 - an election has that many properties
     with settings.client() as client:
         if repeated_id is None:
             ends = future_end_time(client, end, duration)
-        question = Question("q1", name, tuple(choice), "plurality")
+        question = _question(name, choice, is_officers=voter_key is None)
         ends_us = validation.timestamp(ends, "end").ToMicroseconds()
         needs_codes = bool(member) or roll_call or close_when_all_voted
         usual_codes = terms.USUAL_CODES if needs_codes else ""
@@ -200,6 +203,13 @@ def create(  # noqa: PLR0913 - an election has that many properties
             console.print_result(document, message, as_json=settings.json)
             return
         _await_result(client, settings, document, message)
+
+
+def _question(name: str, choices: Sequence[str], *, is_officers: bool) -> Question:
+    """Return the only question. The course's API, which a voter uses, has no motions."""
+    if is_officers and (answers := motion_choices(choices)):
+        return Question("q1", name, answers, "motion")
+    return Question("q1", name, tuple(choices), "plurality")
 
 
 def _confirm_warnings(
@@ -256,6 +266,7 @@ def _create_as_officer(  # noqa: PLR0913 - an election, and where its codes go
     so_far = progress_of(settings, client, written)
     if so_far.is_announced:
         return "CREATED"
+    _refuse_ambiguities(definition)
     codes = load_codes(codes_file) if definition.codes else None
     require_code_list(client, codes, definition.codes)
     weights = count_weights(client, definition.groups, folder)
@@ -263,8 +274,6 @@ def _create_as_officer(  # noqa: PLR0913 - an election, and where its codes go
     had_warnings = False
     if not so_far.is_drafted:
         had_warnings = _confirm_warnings(client, written, None, yes=yes)
-    if pitfalls := [pitfall.text for pitfall in find_pitfalls(definition, {})]:
-        print_warnings([*pitfalls, "such rules need a file: quorate election draft --example"])
 
     # The command that finishes an interrupted run. It needs the same end, so --for will not do.
     options = _options_of(written)
@@ -277,6 +286,15 @@ def _create_as_officer(  # noqa: PLR0913 - an election, and where its codes go
     with retry_hint(settings, ["election", "list"], "election", "create", *again):
         require_done(drafting.create(client, written, codes=codes))
     return "CREATED"
+
+
+def _refuse_ambiguities(definition: Definition) -> None:
+    [question] = definition.questions
+    if question.counting_method.is_motion:
+        return  # `motion_choices` has found what each answer means
+    for ambiguity in find_ambiguities(question, {}, definition.title):
+        file_hint = "; that needs a file: quorate election draft --example"
+        raise LocalError(ambiguity.reason + (file_hint if ambiguity.key == "seats" else ""))
 
 
 def _options_of(written: WrittenElection) -> list[str]:

@@ -113,7 +113,6 @@ def draft(
         voters = _voters_of(client, code_list, saved.draft)
         warnings = list(saved.draft.warnings)
         warnings += capacity_warnings(client, folder, written.definition, voters=voters)
-        warnings += written.warnings
     document = {
         "election": written.name,
         "outcome": "DONE" if saved.is_new else "UNCHANGED",

@@ -33,7 +33,7 @@ from quorate_cli.output import console
 from quorate_cli.output.meetings import vote_json, vote_traits
 from quorate_client import Client, LocalError, Meeting, MeetingVote, VoteResult
 from quorate_counting import Question, QuestionError
-from quorate_counting.answer_words import answers_field, describe_unsure, named_answers, unsure
+from quorate_counting.answer_words import answers_field, named_answers
 from quorate_counting.publishing.rule_wording import (
     describe_reading,
     describe_rules,
@@ -42,7 +42,9 @@ from quorate_counting.publishing.rule_wording import (
 )
 from quorate_office.agenda_numbers import amended_number, renumbering_warning, vote_numbers
 from quorate_office.election_toml import (
+    Ambiguity,
     ElectionFileError,
+    find_ambiguities,
     names_answers,
     question_settings,
     with_listed_answers,
@@ -61,6 +63,12 @@ from quorate_office.meetings.votes import (
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_record.meetings import VoteDraft
 
+_ADVICE = {
+    "answers-unnamed": "name them with --yes-answer and --no-answer instead",
+    "nobody-candidate": "name it in none_of_the_above, in the meeting's file",
+    "seats-unstated": "give --seats {stated}, or --seats 1",
+    "yes-no-candidates": "leave out --candidate to put a motion",
+}
 _ROLL_CALL = "The minutes say how each member voted."
 
 CandidatesOption = Annotated[
@@ -228,7 +236,8 @@ def add(  # noqa: PLR0913 - a vote has that many properties
         fields["casting_vote"] = True
     fields |= _question_fields(text, candidates, seats, majority, base)
     question = _parse_question(fields)
-    _warn_of_listed_answers(question, fields)
+    for ambiguity in find_ambiguities(question, fields, title=""):
+        raise _ambiguity_error(ambiguity)
 
     with settings.client() as client:
         meeting = client.get_meeting(name)
@@ -387,7 +396,10 @@ def _with_changed_question(vote: MeetingVote, changes: dict[str, object]) -> Vot
         fields.pop(answers_field(old), None)
         fields |= named_answers(old)
     new = _parse_question(fields | changes)
-    _warn_of_listed_answers(new, changes)
+    for ambiguity in find_ambiguities(new, fields | changes, title=""):
+        cause = "text" if ambiguity.key == "seats" else ambiguity.key
+        if cause in changes:  # what the vote had before stays
+            raise _ambiguity_error(ambiguity)
     if new.seats != old.seats:
         _warn_of_fixed_limit(new, changes)
     return replace(draft, title=retitled(draft, new.text), questions=(new,))
@@ -546,10 +558,16 @@ def _answer_fields(yes: str | None, no: str | None, abstain: str | None) -> dict
     return {key: word for key, word in given.items() if word is not None}
 
 
-def _warn_of_listed_answers(question: Question, given: dict[str, object]) -> None:
-    """Warn of a motion whose unsure answers were given as candidates."""
-    if question.counting_method.is_motion and "choices" in given and unsure(question):
-        console.warn(f"{describe_unsure(question)}; name them with --yes-answer and --no-answer")
+def _ambiguity_error(ambiguity: Ambiguity) -> typer.BadParameter:
+    """Return the refusal, with options in place of the advice for a file."""
+    reason = ambiguity.reason
+    text: str = reason
+    if advice := _ADVICE.get(reason.code):
+        problem, _, _ = reason.rpartition("; ")
+        text = f"{problem}; {advice.format(**reason.params)}"
+    return typer.BadParameter(
+        text, param_hint="TEXT" if ambiguity.key == "seats" else "--candidate"
+    )
 
 
 def _parse_question(fields: dict[str, object]) -> Question:

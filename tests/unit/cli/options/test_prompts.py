@@ -5,6 +5,7 @@ import sys
 from pathlib import Path
 
 import pytest
+import typer
 
 from quorate_cli.commands import vote_plain
 from quorate_cli.options import ballot_prompts, prompts
@@ -334,7 +335,10 @@ def test_prepared_cumulative_votes_outlast_a_withdrawal(tmp_path: Path) -> None:
     question = board_question("cumulative", min=3)
     paper = ballot_prompts.Paper(withdrawn={"q1": (1,)})
     file = tmp_path / "answers.json"
-    source = BallotSource(answers_from=file)
+    file.write_text('{"q1": {"Ann": 1, "Ben": 1, "Cyn": 1}}')
+    with pytest.raises(typer.BadParameter, match="--yes"):
+        BallotSource(answers_from=file).vote([question], title="", paper=paper)
+    source = BallotSource(answers_from=file, review=False)
     for answer in ('{"Ann": 1, "Ben": 1, "Cyn": 1}', '{"Ann": 1, "Cyn": 1}'):
         file.write_text(f'{{"q1": {answer}}}')
         assert source.vote([question], title="", paper=paper) == ((1, 1, 1),)

@@ -10,7 +10,7 @@ from quorate_web.desk.elections.question_form import (
     details_in,
     groups_of,
     method_of,
-    with_any_comparisons,
+    without_asking,
     without_details,
 )
 from quorate_web.desk.fields import FieldError, FormError, read_lines, read_paragraphs
@@ -71,7 +71,7 @@ def _preview_question(fields: Fields) -> QuestionPreview:
     # The question is parsed alone, so that an error in another field does not hide it.
     question_fields = {**without_details(fields), "text": as_typed.text or "?"}
     try:
-        [question] = read_questions([with_any_comparisons(question_fields)])
+        [question] = read_questions([without_asking(question_fields)])
     except FormError as invalid:
         field, message = invalid.errors[0]
         return as_typed._replace(error=FieldError(field.removeprefix("q0."), message))

@@ -22,6 +22,7 @@ from quorate_client.models import DAY_S
 from quorate_client.validation import format_duration, from_microseconds
 from quorate_common.messages import message_of
 from quorate_counting.definition import MAX_QUESTIONS, Definition
+from quorate_counting.pitfalls import other_seats
 from quorate_counting.questions import Question
 from quorate_counting.registry import METHODS
 from quorate_office.election_toml import (
@@ -30,10 +31,13 @@ from quorate_office.election_toml import (
     common_quorum,
     parse_draft_table,
     read_sealed_terms,
+    usual_complaints,
+    with_usual_complaints,
 )
 from quorate_office.terms import USUAL_AUDIENCE, USUAL_CODES
 from quorate_record.formats.definition import OFFICER, SMALL_CLASS_POLICIES
 from quorate_web.desk.elections.question_form import (
+    SEATS_MEANT,
     details_in,
     field_at,
     question_fields,
@@ -81,8 +85,6 @@ HELD_MIN_CLASS = "held_min_class"
 """The field for `min_class` if the officer holds the key, where it has another default."""
 HELD_COMPLAINTS = "held_complaints"
 """The field for `complaints` if the officer holds the key."""
-WRITE_IN_COMPLAINTS = timedelta(hours=24)
-"""What an empty field means if there are write-ins: time for members to check the review."""
 TRUSTEES_FIELDS = {flag: f"trustees_{flag}" for flag in ("close_by_hand", "officers_see_voters")}
 """The fields for these flags if there are trustees, where they are not ticked at first."""
 OPEN_DAYS = 7
@@ -255,13 +257,7 @@ def with_proposed_complaints(terms: SealedTerms, definition: Definition) -> Seal
     """Return an earlier election's terms for a new one, which gets time for complaints if due."""
     if not terms.key_holder or terms.complaints:
         return terms
-    return replace(terms, complaints=int(_proposed_complaints(definition).total_seconds()))
-
-
-def _proposed_complaints(definition: Definition) -> timedelta:
-    """Return the time for complaints that the form proposes if the officer holds the key."""
-    has_write_ins = any(question.write_ins for question in definition.questions)
-    return WRITE_IN_COMPLAINTS if has_write_ins else timedelta()
+    return replace(terms, complaints=usual_complaints(definition.questions))
 
 
 def _sealed_fields(terms: SealedTerms, definition: Definition) -> FormFields:
@@ -272,7 +268,7 @@ def _sealed_fields(terms: SealedTerms, definition: Definition) -> FormFields:
         fields["sealed"] = [OFFICER]
         fields[HELD_MIN_CLASS] = ["" if is_usual else str(terms.min_class)]
         complaints = timedelta(seconds=terms.complaints)
-        if complaints != _proposed_complaints(definition):
+        if terms.complaints != usual_complaints(definition.questions):
             fields[HELD_COMPLAINTS] = [format_duration(complaints) if complaints else "0"]
     else:
         fields["sealed"] = ["yes"]
@@ -362,6 +358,7 @@ def read_form(filled: FormFields) -> tuple[WrittenElection, Table]:
     except ElectionFileError as error:
         field = _field_at(form, table, error.place)
         raise FormError(FieldError(field, _error_text(table, error))) from None
+    _require_seats_meant(form, election.definition)
     uses_weights = any(part.definition.uses_weights for part in election.parts or [election])
     if election.sealed is None or not uses_weights:
         return election, table
@@ -369,6 +366,25 @@ def read_form(filled: FormFields) -> tuple[WrittenElection, Table]:
     if table["small"] == "accept":
         table["min_class"] = 1
     return replace(election, sealed=read_sealed_terms(table)), table
+
+
+def _require_seats_meant(form: Form, definition: Definition) -> None:
+    """Raise FormError if a wording speaks of other seats.
+
+    The field alone does not state them, since a template or a copy may have filled it in.
+    """
+    is_only = len(definition.questions) == 1
+    for index, question in enumerate(definition.questions):
+        stated = other_seats(question, definition.title, is_only_question=is_only)
+        field = f"q{index}.{SEATS_MEANT}"
+        if stated and not form.is_set(field):
+            reason = lazy(
+                "The wording speaks of %(stated)s, but “Seats” says %(seats)s. Change one of them, "
+                "or tick “The number of seats is right”.",
+                stated=stated,
+                seats=question.seats,
+            )
+            raise FormError(FieldError(field, reason))
 
 
 def read_rare_weights(filled: FormFields) -> str:
@@ -457,7 +473,7 @@ def _election_table(form: DeskForm) -> Table:
         del table["weighted"]
         questions = [{"weighted": False, **question} for question in questions]
     table["questions"] = questions
-    return table
+    return with_usual_complaints(table)
 
 
 def _optional_settings(form: DeskForm) -> Table:
@@ -491,8 +507,6 @@ def _sealed_table(form: DeskForm) -> Table:
             table["min_class"] = form.number(HELD_MIN_CLASS)
         if text := form.text(HELD_COMPLAINTS):
             table["complaints"] = 0 if text == "0" else text
-        elif any(question.get("write_ins") for question in questions_in(form.fields)):
-            table["complaints"] = format_duration(WRITE_IN_COMPLAINTS)
         return table
     table["trustees"] = form.lines("trustees")
     for name in SEALED_NUMBERS:

@@ -34,6 +34,8 @@ NUMBERS = ("seats", "min", "max", "top", "runoff", "option_quorum")
 FLAGS = ("casting_vote", "no_opinion", "shuffle", "write_ins")
 CUMULATIVE_NUMBERS = ("votes", "max_per_candidate")
 NO_QUORUM = "0"
+SEATS_MEANT = "seats_meant"
+"""The box by which an officer keeps a number of seats that differs from the wording."""
 _BASE_KEYS = {"quorum": "by", "majority": "of", "heads_majority": "of", "threshold": ""}
 """For each rule, the key of its table that says what the amount is a share of."""
 _HALF_OR_MORE = lazy(
@@ -65,6 +67,7 @@ def question_table(prefix: str, fields: Fields) -> Table:
         "text": read_paragraphs(fields.get("text", "")),
         "method": fields.get("method") or PLURALITY.name,
         "blank": bool(fields.get("blank")),
+        "seats": 1,  # always stated, since the form has its own way to ask about them
     }
     choices = _listed_choices(fields)
     if choices or not method.is_motion:
@@ -213,10 +216,10 @@ def _is_half(amount: str) -> bool:
     return threshold.numerator * 2 == threshold.denominator
 
 
-def with_any_comparisons(fields: Fields) -> Fields:
-    """Return the question with a comparison for each rule, for a preview that asks nothing."""
+def without_asking(fields: Fields) -> Fields:
+    """Return the question with an answer to all that saving would ask, for its preview."""
     unchosen = [f"{name}_is" for name in _BASE_KEYS if not fields.get(f"{name}_is")]
-    return {**fields, **dict.fromkeys(unchosen, "at_least")}
+    return {**fields, **dict.fromkeys(unchosen, "at_least"), SEATS_MEANT: "yes"}
 
 
 def rule_fields(name: str, rule: Mapping[str, object]) -> dict[str, str]:

@@ -125,25 +125,25 @@ TEXTS = {
     "most-left-out": lazy(
         "%(count)s of the %(members)s members cannot vote, because their groups are left out."
     ),
-    "yes-no-by-lot": lazy(
-        "Question %(number)s is counted as an election between Yes and No, so a tie would go by "
-        "lot. To have it adopted or rejected, choose “Motion” under “How it is counted”."
-    ),
-    "yes-no-elected": lazy(
-        "Question %(number)s is counted as an election between Yes and No. To have it adopted or "
-        "rejected, choose “Motion” under “How it is counted”."
+    "yes-no-candidates": lazy(
+        "Yes and No would be counted like candidates, so a tie would not reject. Make this "
+        "question a motion."
     ),
     "answers-unnamed": lazy(
-        "In question %(number)s, only their order says which answer is yes and which is no. Edit "
-        "the draft, and enter what each answer counts as."
+        "Only its position says whether “%(choice)s” is yes or no. Edit the draft, and enter what "
+        "each answer counts as."
     ),
-    "abstain-elected": lazy(
-        "In question %(number)s, “%(choice)s” is counted like a candidate and could be elected. "
-        "Remove it, since voters can leave a question blank, or make the question a motion."
+    "seats-unstated": lazy(
+        "The wording speaks of %(stated)s seats, and one would be filled. Edit the draft, and "
+        "enter the number under “Seats”."
     ),
-    "nobody-elected": lazy(
-        "In question %(number)s, “%(choice)s” is counted like a candidate, so it can keep only one "
-        "seat vacant. Remove it, and use the setting for none of the above."
+    "abstain-candidate": lazy(
+        "“%(choice)s” would be counted like a candidate, and could be elected. Remove it, since "
+        "voters can leave a question blank."
+    ),
+    "nobody-candidate": lazy(
+        "“%(choice)s” would be counted like a candidate, and keep only one seat vacant. Remove it, "
+        "and use the setting for none of the above."
     ),
     "seats-differ": lazy(
         "Question %(number)s speaks of %(stated)s, but elects %(seats)s. Enter %(stated)s under "
@@ -171,10 +171,6 @@ TEXTS = {
     "quorum-weight-unreachable": lazy(
         "The quorum cannot be reached: it needs a weight of %(needed)s, and all voters together "
         "have %(weight)s. Lower the quorum, check the groups, or import your voters."
-    ),
-    "weights-ignored": lazy(
-        "Members have different weights, and this election ignores them. Edit the draft, and "
-        "choose “By weight” or “One vote each”."
     ),
     # An election's own list of voters
     "electorate-refused": lazy(
