@@ -138,6 +138,17 @@ def test_older_draft_with_yes_and_no_as_candidates_does_not_open(run, client):
     assert 'write method = "motion"' in run("election announce older --yes", 6)
 
 
+@pytest.mark.parametrize("terms", [PLAIN, 'key_holder = "officer"\n'])
+def test_election_with_a_misspelt_group_does_not_open(run, terms):
+    file = election_file("typo", '["Yes", "No"]', terms)
+    file.write_text(file.read_text().replace('["members"]', '["membres"]'))
+    name = file
+    if terms == PLAIN:
+        run(f"election draft {file}")
+        name = "typo"
+    assert "write members instead" in run(f"election announce {name} --yes", 6)
+
+
 def test_create_makes_a_motion_of_yes_and_no_and_a_tie_rejects_it(run, client):
     create = "election create --group members --for 1h --lasting-codes"
     assert "remove it" in run(f"{create} chair --choice Ann --choice Abstain", 6)

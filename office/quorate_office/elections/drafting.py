@@ -48,7 +48,7 @@ from quorate_office.roll.electorates.secret import make_secret, note_announced, 
 from quorate_office.roll.electorates.upkeep import drop_unannounced
 from quorate_office.roll.shares.units import settled_unit, share_settings
 from quorate_office.roll.shares.weighting import with_list_unit
-from quorate_office.roll.voter_counts import count_weights
+from quorate_office.roll.voter_counts import count_voters, count_weights, require_spelled_groups
 from quorate_office.sealed.election_files import save_election
 from quorate_office.sealed.setups import is_taken
 from quorate_proto.signing.electorate import ID_BYTES
@@ -122,6 +122,11 @@ def require_future_end(client: Client, definition: Definition) -> None:
 def require_weighting(client: Client, folder: Path, definition: Definition) -> None:
     """Raise LocalError if its voters have unequal weights, and it does not say how they count."""
     terms.require_weighting(definition, count_weights(client, definition.groups, folder))
+
+
+def _require_groups(client: Client, folder: Path, definition: Definition) -> None:
+    if definition.codes:  # without an electorate, a group can get its voters later
+        require_spelled_groups(definition.groups, count_voters(client, folder))
 
 
 def _folder_of(codes: CodeList | None) -> Path:
@@ -233,6 +238,7 @@ def announce(  # noqa: PLR0913 - a draft, and what its electorate needs
             return ActionResult(ActionOutcome.DRAFT_CHANGED)
         definition = definition_of(draft)
         require_true_candidates(definition.questions, definition.title)
+        _require_groups(client, _folder_of(codes), definition)
         source = Source(SourceKind.DRAFT, name)
         require_nominees(client, _folder_of(codes), source, definition.questions)
         require_weighting(client, _folder_of(codes), definition)
@@ -384,6 +390,7 @@ def create(
     # These refusals come before it leaves a draft.
     require_unambiguous(written)
     require_true_candidates(written.definition.questions, written.definition.title)
+    _require_groups(client, _folder_of(codes), written.definition)
     require_weighting(client, _folder_of(codes), written.definition)
     members = list[Member]()
     if written.definition.named_voters:

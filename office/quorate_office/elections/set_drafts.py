@@ -29,6 +29,7 @@ from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates.secret import stored_ids
 from quorate_office.roll.shares.weighting import with_list_unit
+from quorate_office.roll.voter_counts import require_spelled_groups
 from quorate_office.sealed import setups
 from quorate_office.sealed.set_definitions import read_definitions
 from quorate_office.sealed.setup_folder import SetupFolder
@@ -206,6 +207,10 @@ def _review_part(
     if not count:
         text = "nobody on the member list is in its groups; add members, or remove its questions"
         return PartReview(part, count, problem=Message(text, code="set-part-empty"))
+    try:
+        require_spelled_groups(definition.groups, voters)
+    except LocalError as error:
+        return PartReview(part, count, problem=message_of(error))
     try:
         require_openable(part, weights)
     except LocalError as error:

@@ -3,15 +3,20 @@
 from collections import Counter
 from collections.abc import Collection
 from contextlib import suppress
+from difflib import get_close_matches
 from pathlib import Path
 
 from quorate_client import Client, LocalError
+from quorate_client.errors import local_error
 from quorate_client.sealed.definition import VoterCounts, replay_roll, weights_in
 from quorate_common import sample_members
 from quorate_office.roll.credentials import CODES_FILE, open_codes
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.shares.reading import Scale
 from quorate_office.roll.shares.units import share_settings
+
+_MIN_LIKENESS = 0.75
+"""Two swapped letters in a word of four are just within this."""
 
 
 def count_voters(client: Client, folder: Path | None = None) -> VoterCounts:
@@ -33,6 +38,17 @@ def count_weights(
 ) -> Counter[int]:
     """Return how many voters of these groups have each weight, as `count_voters` finds them."""
     return weights_in(count_voters(client, folder), groups)
+
+
+def require_spelled_groups(groups: Collection[str], voters: VoterCounts) -> None:
+    """Raise LocalError if one of `groups` has no voters, and resembles one that is left out."""
+    known = {group for group, _ in voters}
+    left_out = {group.casefold(): group for group in sorted(known.difference(groups))}
+    for group in sorted(set(groups) - known):
+        for match in get_close_matches(group.casefold(), left_out, n=1, cutoff=_MIN_LIKENESS):
+            near = left_out[match]
+            problem = f"nobody is in the group {group}; write {near} instead, or remove it"
+            raise local_error(problem, code="group-misspelled", group=group, near=near)
 
 
 def list_scale(directory: Directory) -> Scale:

@@ -36,7 +36,7 @@ from quorate_office.roll.electorates import writing
 from quorate_office.roll.electorates.secret import make_secret, read_token_of, require_secret
 from quorate_office.roll.electorates.upkeep import follow_roll
 from quorate_office.roll.electorates.writing import Progress
-from quorate_office.roll.voter_counts import count_voters, count_weights
+from quorate_office.roll.voter_counts import count_voters, count_weights, require_spelled_groups
 from quorate_office.sealed import setups
 from quorate_office.sealed.actions import await_signatures
 from quorate_office.sealed.election_key import ElectionKey, unlock_file
@@ -313,6 +313,7 @@ def _require_ready(client: Client, setup: SetupFolder, written: WrittenElection)
     definition = written.definition
     setups.require_future_end(client, setup, written)
     setups.require_ballot(client, setup, written)
+    require_spelled_groups(definition.groups, count_voters(client, setup.file.parent))
     require_openable(written, count_weights(client, definition.groups, setup.file.parent))
     _require_https(setup, definition.groups)
 

@@ -1,10 +1,13 @@
 """A new question is refused while its outcome depends on what the officer has left unsaid."""
 
+from collections import Counter
+
 import pytest
 
 from quorate_client import LocalError
 from quorate_client.models import DAY_S
 from quorate_office.election_toml import format_election_file, read_draft_file, read_election_file
+from quorate_office.roll.voter_counts import require_spelled_groups
 
 HEAD = 'name = "e"\ngroups = ["north", "south"]\nends = 2100-01-01T00:00:00Z\n'
 PLAIN = 'title = "Vote"\nsealed = false\n'
@@ -77,3 +80,11 @@ def test_parts_of_a_set_share_the_time_for_complaints(file):
     district = CHAIR + 'groups = ["south"]\nwrite_ins = true\n'
     written = read_draft_file(file(HEAD + HELD + CHAIR + district))
     assert [part.sealed.complaints for part in written.parts] == [DAY_S, DAY_S]
+
+
+def test_misspelt_group_is_refused_and_another_empty_one_is_not():
+    voters = Counter({("North", 1): 20, ("South", 1): 20, ("Guests", 1): 5})
+    for typo in ("Nroth", "north"):
+        with pytest.raises(LocalError, match="write North instead"):
+            require_spelled_groups([typo, "South"], voters)
+    require_spelled_groups(["North", "South", "Youth"], voters)
