@@ -8,6 +8,7 @@ command does.
 import functools
 import inspect
 from collections.abc import Callable, Collection, Iterator, Mapping
+from contextlib import nullcontext
 from copy import copy
 from difflib import get_close_matches
 from importlib import import_module
@@ -24,11 +25,13 @@ from quorate_cli.command_table import (
     FIRST_COMMANDS,
     OLD_COMMANDS,
     OLD_OPTIONS,
+    READING_COMMANDS,
     ROLE_BY_COMMAND,
     GroupTable,
 )
 from quorate_cli.options.conversion import convert_without_pydantic
 from quorate_cli.options.root import add_common_options
+from quorate_common import migration_choice
 from quorate_common.startup import importing
 from quorate_common.system import LINUX
 
@@ -126,12 +129,25 @@ def _show_version(wanted: bool) -> None:
         raise typer.Exit
 
 
+def _force_migration(ctx: typer.Context, wanted: bool) -> None:
+    if wanted:
+        ctx.with_resource(migration_choice.forcing_migration())
+
+
 @add_common_options
 def _root(
     ctx: typer.Context,
     _version: Annotated[
         bool,
         typer.Option("--version", help="Show the version.", is_eager=True, callback=_show_version),
+    ] = False,
+    _migrate_store: Annotated[
+        bool,
+        typer.Option(
+            migration_choice.OPTION,
+            help="Migrate the officers' store in spite of a hold or an older desk.",
+            callback=_force_migration,
+        ),
     ] = False,
     **common: object,
 ) -> None:
@@ -209,7 +225,7 @@ def _build_command(path: str, declaration: typer.Typer | Callable[..., None]) ->
         from quorate_cli.linux_only import disable_unless_linux  # noqa: PLC0415 - slow to load
 
         disable_unless_linux(path, command)
-    _prepare(command)
+    _prepare(path, command)
     return command
 
 
@@ -238,6 +254,15 @@ def _add_old_options(command: Command) -> None:
             command.params.append(alias)
 
 
+def _add_migration_option(command: Command) -> None:
+    """Let a command take the option that a refused migration names. Only `quorate` lists it."""
+    [option] = [option for option in build().params if migration_choice.OPTION in option.opts]
+    unlisted = copy(cast("TyperOption", option))
+    unlisted.hidden = True
+    unlisted.expose_value = False
+    command.params.append(unlisted)
+
+
 def _add_old_commands(name: str, group: TyperGroup) -> None:
     """Let the group `name` accept the older names of its commands."""
     for current_name, old_name in OLD_COMMANDS.get(name, {}).items():
@@ -263,19 +288,20 @@ def _member_commands() -> dict[str, Any]:
     return commands
 
 
-def _prepare(command: Command) -> None:
+def _prepare(path: str, command: Command) -> None:
     """Add older option names, tidy the help, and enable interrupts once the command starts."""
     _add_old_options(command)
+    _add_migration_option(command)
     _prepare_parameters(command)
     if any(parameter.secondary_opts for parameter in command.params):
         command.format_help = functools.partial(_format_stacked, command)  # type: ignore[method-assign]
     if isinstance(command, TyperGroup):
-        for subcommand in command.commands.values():
-            _prepare(subcommand)  # type: ignore[arg-type]
+        for name, subcommand in command.commands.items():
+            _prepare(f"{path} {name}", subcommand)  # type: ignore[arg-type]
         if not command.invoke_without_command:
             return
     if command.callback is not None:
-        command.callback = _with_interrupts(command.callback)
+        command.callback = _with_interrupts(_with_intent(path, command.callback))
 
 
 def _prepare_parameters(command: Command) -> None:
@@ -306,6 +332,20 @@ def _with_interrupts(function: Callable[..., object]) -> Callable[..., object]:
     def wrapper(*args: object, **kwargs: object) -> object:
         streams.enable_interrupts()
         return function(*args, **kwargs)
+
+    return wrapper
+
+
+def _with_intent(path: str, function: Callable[..., object]) -> Callable[..., object]:
+    """Wrap a command so that the stores that it opens know whether it only reads."""
+    name, _, subcommand = path.partition(" ")
+    is_reader = subcommand in READING_COMMANDS.get(name, ()) or READING_COMMANDS.get(path) == ()
+
+    @functools.wraps(function)
+    def wrapper(*args: object, **kwargs: object) -> object:
+        is_reading = is_reader or kwargs.get("dry_run")
+        with migration_choice.only_reading() if is_reading else nullcontext():
+            return function(*args, **kwargs)
 
     return wrapper
 

@@ -191,6 +191,45 @@ FIRST_COMMANDS = {
 }
 """The examples at the top of the help, with what each does."""
 
+READING_COMMANDS = {
+    "audit": (),
+    "backup": (),
+    "backups": ("run", "list", "check", "check-target"),
+    "desk": ("status",),
+    "doctor": (),
+    "election": (
+        "certificate",
+        "codes",
+        "drafts",
+        "electorate",
+        "freezes",
+        "link",
+        "list",
+        "mine",
+        "result",
+        "show",
+        "status",
+        "voters",
+        "watch",
+    ),
+    "log": (),
+    "mail": ("schedule", "status"),
+    "meeting": ("attendance", "audit", "link", "list", "minutes", "result", "show"),
+    "organisation": ("show",),
+    "paper": ("marks",),
+    "record": ("fetch",),
+    "roll": ("export", "list"),
+    "status": (),
+    "verify": (),
+    "vote": (),
+    "voter": ("list",),
+}
+"""The commands that mostly read an officers' store, each with those of its subcommands that do.
+
+They, and every dry run, get a copy of a store of an older version. Any other command migrates it
+before its first step, so that a refusal leaves nothing half done.
+"""
+
 OLD_COMMANDS = {
     "election": {
         "collect": "accepts",

@@ -4,6 +4,7 @@ It lies beside a node's `node.toml`. It is a file of its own, because the previo
 unknown keys in `node.toml`, and ignores other files.
 """
 
+import os
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -52,3 +53,11 @@ def read_hold(folder: Path) -> Hold | None:
     if not is_format or len(settings) > 1:
         return Hold(problem=f"{file} must have one setting, such as max_format = 8")
     return Hold(settings["max_format"])
+
+
+def holds_in_cluster_folder(folder: Path) -> list[Hold]:
+    """Return the holds of the nodes in a cluster's folder, and any copy beside its profile."""
+    if not os.path.isdir(folder):  # noqa: PTH112 - this one never raises
+        return []
+    holds = map(read_hold, [folder, *folder.glob("nodes/*/")])
+    return [hold for hold in holds if hold is not None]

@@ -45,6 +45,7 @@ from quorate_office.store.replication.errors import (
     StoreConflictError,
     StoreOutcomeUnknownError,
     StoreUnavailableError,
+    StoreVersionError,
 )
 from quorate_office.store.replication.leases import Lease
 from quorate_office.store.replication.office_key import (
@@ -56,7 +57,7 @@ from quorate_office.store.replication.office_key import (
     parse_key,
 )
 from quorate_office.store.replication.replica import Amendment, no_office
-from quorate_office.store.schema import TABLES
+from quorate_office.store.schema import MIGRATIONS, TABLES
 from quorate_office.store.schema.documents import SETTINGS_FILE
 from quorate_office.store.schema.electorates import ELECTORATES, KEEP_SECRET
 from quorate_office.store.schema.members import CODES
@@ -72,6 +73,7 @@ __all__ = [
     "StoreConflictError",
     "StoreOutcomeUnknownError",
     "StoreUnavailableError",
+    "StoreVersionError",
     "catch_up",
     "choose_copy",
     "count_erasures",
@@ -83,6 +85,7 @@ __all__ = [
     "join",
     "lease",
     "mark_if_new",
+    "migrate_for_desk",
     "new_handover",
     "nodes_are_elsewhere",
     "put_into_service",
@@ -189,7 +192,7 @@ def catch_up(folder: Path) -> Status:
     """
     if is_shared(folder):
         with Store(folder, catch_up=False) as store:
-            if _try_catch_up(store):
+            if _try_catch_up(store) and store.is_on_disk:
                 _follow_files(store)
                 _note_cluster(folder)
                 CodeList(folder / CODES_FILE, live=True, store=store).flush()
@@ -344,6 +347,28 @@ def put_into_service(folder: Path) -> Status:
         if status(folder).state == State.RESTORED:
             store.amend(Amendment(lambda head: head._replace(in_service=head.cluster)))
     return catch_up(folder)
+
+
+def migrate_for_desk(folder: Path, cluster: Path, *, is_hosted: bool) -> None:
+    """Give a folder's store and its shared office this version, before a desk starts.
+
+    It raises only StoreVersionError, since the desk's pages report every other problem.
+    """
+    connection = connection_of(folder)
+    connection.is_hosted = is_hosted
+    try:
+        with _using(folder, cluster), Store(folder, create=False) as store:
+            store.migrate()
+            if not is_shared(folder) or connection.is_failing:
+                return
+            store.catch_up(READ_TIMEOUT_S)
+            is_older = (connection.head or Head()).schema < len(MIGRATIONS)
+            if is_older and connection.state == State.CURRENT:
+                store.amend(Amendment())  # or other folders would take this desk for an older one
+    except StoreVersionError:
+        raise
+    except LocalError:
+        return
 
 
 @contextmanager

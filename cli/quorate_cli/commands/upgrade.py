@@ -23,7 +23,8 @@ def hold(directory: DirectoryArgument, *, as_json: JsonOption = False) -> None:
     """Keep the nodes at their data format, so that the previous version can still run them.
 
     Run this after you install the new version, and before you restart any node. Features that
-    need the new format stay off until you release the hold.
+    need the new format stay off until you release the hold, and the officers' store keeps its
+    version.
 
     Example: quorate upgrade hold cluster
     """

@@ -19,6 +19,7 @@ from pathlib import Path
 from quorate_client import Client, LocalError, PutRollBatchOutcome, QuorateError
 from quorate_client.errors import local_error
 from quorate_common.messages import Message, message_of
+from quorate_common.migration_choice import only_reading
 from quorate_counting.definition import ELECTION_CODES
 from quorate_office import sharing
 from quorate_office.checks.store_losses import describe_losses
@@ -160,6 +161,7 @@ def _give_codes(client: Client, codes: CodeList, members: list[Member]) -> None:
         raise RollRefused(result)
 
 
+@only_reading()
 def _examine(folder: Path, connect: Callable[[], Client]) -> tuple[FolderReport, list[Path]]:
     """Return the findings, and the code lists that were compared. The first takes new codes."""
     report = FolderReport()

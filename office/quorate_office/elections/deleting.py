@@ -15,6 +15,7 @@ from quorate_office.nomination_records import SourceKind, find_call, forget_call
 from quorate_office.refusal import describe_awaited_paper
 from quorate_office.roll.credentials import codes_in
 from quorate_office.roll.electorates.upkeep import delete_spent_secrets
+from quorate_office.store.database import expect_change
 from quorate_proto.v1.election_pb2 import Election
 
 _RUNNING = {ElectionState.ANNOUNCED, ElectionState.OPEN}
@@ -67,6 +68,7 @@ def delete(
 
     Also returns whether the ballots were deleted before. Raises Refused while it is running.
     """
+    expect_change(folder)
     election_set = find_undivided(client, name)
     if election_set is None:
         return _delete(client, folder, name, action_id)

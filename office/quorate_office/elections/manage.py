@@ -44,6 +44,7 @@ from quorate_office.sealed import actions
 from quorate_office.sealed.election_key import ElectionKey, retire_key
 from quorate_office.sealed.key_holder import check_and_publish, is_key_spent
 from quorate_office.sealed.setups import find_sealed
+from quorate_office.store.database import expect_change
 from quorate_record.action_types import MAX_REASON_BYTES
 
 _RUNNING = {ElectionState.ANNOUNCED, ElectionState.OPEN}
@@ -158,6 +159,7 @@ def annul(
     The outcome is ANNULLED, or DONE if a plain election had no ballots and is gone.
     """
     check_reason(reason)
+    expect_change(folder)
     election_set = find_set(client, name)
     if election_set is None:
         return _annul(client, folder, name, reason, action_id)

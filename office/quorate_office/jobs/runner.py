@@ -19,9 +19,10 @@ from quorate_client import QuorateError
 from quorate_common.logs import once_a_minute
 from quorate_office import sharing
 from quorate_office.folder_pins import FolderDisplacedError
+from quorate_office.store.replication import leases
 
 CLOSE_TIMEOUT_S = 5
-LEASE = "jobs"
+LEASE = leases.JOBS
 LEASE_S = 15
 POLL_S = 1.0
 OFFER_EVERY_S = 15

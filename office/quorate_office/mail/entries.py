@@ -210,7 +210,7 @@ class _ElectorateBook(AddressBook):
                 return int(mark)
 
         logins = [entry.name for entry in self._electorate.entries() if entry.salt]  # not erased
-        with self.store.transaction(sync=False) as database:
+        with self.store.transaction(sync=False, derived=True) as database:
             # The election's other marks go too: they cannot know which entries have changed.
             database.execute("DELETE FROM mail_marks WHERE election = ?", (name,))
             insert = "INSERT INTO mail_marks VALUES (NULL, ?, ?, ?, ?)"
@@ -233,7 +233,7 @@ class _ElectorateBook(AddressBook):
         for numbers in in_pages({change["number"] for change in changes}):
             entries = self._client.list_entries(electorate_id, numbers=numbers)
             logins += [entry.name for entry in entries if entry.group != GUEST]
-        with self.store.transaction(sync=False) as database:
+        with self.store.transaction(sync=False, derived=True) as database:
             update = "UPDATE mail_marks SET seen = ? WHERE id = ?"
             if not database.execute(update, (self._log_rows[electorate_id], mark)).rowcount:
                 return False

@@ -30,7 +30,8 @@ def find_with_mark(
     """
     mark_key = (*key, scope)
     if not store.query(_SELECT_MARK, mark_key):
-        with store.transaction(sync=False) as database:  # changes are logged once a mark exists
+        # Changes are logged once a mark exists.
+        with store.transaction(sync=False, derived=True) as database:
             insert = "REPLACE INTO mail_marks VALUES (NULL, ?, ?, ?, ?)"
             database.execute(insert, (*mark_key, _NOTHING_SEEN))
 
@@ -55,7 +56,7 @@ def _logins(store: Store, sql: str, value: int) -> set[str]:
 
 def _update_mark(store: Store, mark: int, seen_change: int, logins: Iterable[str]) -> None:
     """Replace a mark's members, unless the mark was deleted meanwhile."""
-    with store.transaction(sync=False) as database:
+    with store.transaction(sync=False, derived=True) as database:
         update = "UPDATE mail_marks SET seen = ? WHERE id = ?"
         if database.execute(update, (seen_change, mark)).rowcount:
             database.execute("DELETE FROM mail_marked WHERE mark = ?", (mark,))

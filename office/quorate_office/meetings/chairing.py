@@ -18,6 +18,7 @@ from quorate_office.roll.credentials import CodeList, codes_in
 from quorate_office.roll.electorates.secret import delete_secrets
 from quorate_office.roll.shares.units import settled_unit
 from quorate_office.sealed.key_records import record_abandoned
+from quorate_office.store.database import expect_change
 
 
 class Ending(NamedTuple):
@@ -89,6 +90,7 @@ def delete_meeting(client: Client, folder: Path, name: str) -> None:
     except NotFound:
         raise MeetingRefused(ActionOutcome.MEETING_NOT_FOUND) from None
     terms = meeting.terms
+    expect_change(folder)
     mailings.take_up_invitation(client, folder, meeting)  # so that its members can be told
     require(client.delete_meeting(name))
     record_abandoned(folder, terms.meeting_id)

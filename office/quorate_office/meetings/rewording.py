@@ -24,6 +24,7 @@ from quorate_office.meetings.minutes_notes import (
     whole_wording_of,
 )
 from quorate_office.meetings.proxy_requests import standing_requests
+from quorate_office.store.database import expect_change
 from quorate_proto.signing.folding import fold
 
 _MIN_LIKENESS = 0.5
@@ -161,7 +162,10 @@ def _require_correction(folder: Path, rewording: Rewording) -> None:
 def record_rewording(
     client: Client, folder: Path, meeting: Meeting, rewording: Rewording, *, is_correction: bool
 ) -> None:
-    """Store the wording that is about to be replaced. Raises LocalError only for a correction."""
+    """Store the wording that is about to be replaced. Raises LocalError.
+
+    Unless it is a correction, only a refused migration of the store raises.
+    """
     vote = rewording.vote
     if vote.opened_us or not vote.draft.questions or not rewording.changes_words:
         return
@@ -173,6 +177,7 @@ def record_rewording(
         keep_corrected(client, folder, meeting, vote)
         return
 
+    expect_change(folder)
     keep_wording(client, folder, meeting, vote, rewording.new)
     if not meeting.terms.max_proxies:
         return

@@ -90,7 +90,10 @@ class CodeList:
         self._writer: int | None = None  # the thread that holds the lock
         self._unsaved = dict[str, Letter]()
         self._new_numbers = set[int]()
-        self._open(store or Store(path.parent, create=False, copy=self._is_stream))
+        if store is None:
+            store = Store(path.parent, create=False, copy=self._is_stream)
+            store.expect_change()
+        self._open(store)
 
     @property
     def store(self) -> Store:
@@ -143,6 +146,7 @@ class CodeList:
 
     def _open_on_disk(self) -> None:
         """Switch to the folder's real store. A list that was only read may have one in memory."""
+        self.store.migrate()
         if not (self.store.is_on_disk or self._is_stream or self._has_given_store):
             self._open(Store(self.path.parent))
 

@@ -135,6 +135,7 @@ class MemberSets:
         retrying(partial(self._in_transaction, change))
 
     def _in_transaction(self, change: Callable[[sqlite3.Connection], object]) -> None:
+        self._store.migrate()
         if not self._store.is_on_disk:
             raise local_error("import the member list first", code="set-without-list")
         with self._store.transaction() as database:

@@ -179,7 +179,7 @@ class RollCopy:
         return False
 
     def _begin_if_missing(self) -> None:
-        with self._store.transaction(sync=False):
+        with self._store.transaction(sync=False, derived=True):
             # Somebody else may have begun to fill the copy, or be reading it.
             if self._rows_seen() is None:
                 self._empty()
@@ -197,7 +197,7 @@ class RollCopy:
         return int(rows[0][0]) if rows else None
 
     def _set_rows_seen(self, rows: int) -> None:
-        with self._store.transaction(sync=False) as database:
+        with self._store.transaction(sync=False, derived=True) as database:
             values = (self._list, self._head.cluster + _KEYS_VERSION, rows)
             database.execute("REPLACE INTO roll_heads VALUES (?, ?, ?)", values)
 
@@ -207,7 +207,7 @@ class RollCopy:
         return self._head.HasField("checksum") and checksum == self._head.checksum
 
     def _empty(self) -> None:
-        with self._store.transaction(sync=False) as database:
+        with self._store.transaction(sync=False, derived=True) as database:
             database.execute("DELETE FROM members WHERE list = ?", (self._list,))
             database.execute("DELETE FROM member_counts WHERE list = ?", (self._list,))
             # Listing the roll would not bring back former members, whom only the code list has.
@@ -258,7 +258,7 @@ class RollCopy:
     def _rewrite_stale(self) -> None:
         sql = "SELECT login FROM stale_members WHERE list = ? LIMIT ?"
         while stale := self._store.query(sql, (self._list, PAGE_SIZE)):
-            with self._store.transaction(sync=False):
+            with self._store.transaction(sync=False, derived=True):
                 self._write_rows(self._copied_voters([login for (login,) in stale]))
 
     def _copied_voters(self, logins: list[str]) -> dict[str, Voter | None]:
@@ -272,7 +272,7 @@ class RollCopy:
         """Write the rows of some people, by login id. None means that they are not on the roll."""
         if not voters:
             return
-        with self._store.transaction(sync=False) as database:
+        with self._store.transaction(sync=False, derived=True) as database:
             letters = self._codes.get_all(voters)
             keys = [(login, self._list) for login in voters]
             database.executemany("DELETE FROM members WHERE login = ? AND list = ?", keys)

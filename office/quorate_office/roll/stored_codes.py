@@ -233,7 +233,7 @@ class StoredCodes:
         """Read other people's changes of the file into the store, by rules 2 to 4."""
         if self._is_file_unchanged():
             return
-        with self.store.transaction() as database:
+        with self.store.transaction(derived=True) as database:
             status = self.status
             stamp = self._stamp()
             content = self._read()

@@ -13,6 +13,8 @@ Rule 6. An open store goes on with the new file after a repair. It refuses any o
 Rule 7. In a folder with an office key, the store is a copy of the cluster's. Opening it reads the
         cluster's changes. So does a transaction, which then commits there first. An *optimistic*
         one saves that read, and fails if there were any changes.
+Rule 8. A file of an older version is migrated only for a change, and only if `migration` allows it.
+        Until then, the store is a *preview*: a stand-in that is migrated in memory.
 """
 
 import asyncio
@@ -22,6 +24,7 @@ import sqlite3
 import weakref
 from collections.abc import Callable, Generator, Mapping, Sequence
 from contextlib import AbstractContextManager, ExitStack, closing, contextmanager, suppress
+from functools import partial
 from itertools import count
 from pathlib import Path
 from threading import RLock, local
@@ -32,11 +35,14 @@ from quorate_client.files.io import write_file, writing
 from quorate_common.files.locking import lock_file
 from quorate_common.files.writing import sync_folder
 from quorate_common.messages import Message, message_of
+from quorate_common.migration_choice import is_only_reading
 from quorate_common.system import LINUX
 from quorate_office.folder_pins import FolderDisplacedError, FolderPins, pins_of
+from quorate_office.store import migration
 from quorate_office.store.idle import Idle
 from quorate_office.store.replication import rows
 from quorate_office.store.replication.connection import connection_of
+from quorate_office.store.replication.errors import newer_store
 from quorate_office.store.replication.office_key import KEY_FILE, load_key
 from quorate_office.store.replication.replica import Amendment, Replica
 from quorate_office.store.schema import MIGRATIONS
@@ -97,7 +103,8 @@ class Store:
     Args:
         folder: the officer's folder.
         create: if false, a folder that has no store or cannot be written gets a stand-in. So does
-            one on a full disk, whose stand-in refuses changes.
+            one on a full disk, whose stand-in refuses changes. If true, the caller means to change
+            the store, so this calls `expect_change`.
         copy: always open a stand-in.
         catch_up: read the cluster's changes now, if the store is shared.
     """
@@ -124,6 +131,9 @@ class Store:
         self._undo = ExitStack()
         self._has_change_log = False  # see `rows.start_log`
         self._has_failed = False
+        self._is_preview = False
+        self._is_deriving = False
+        self._version_found = 0  # of the file, before any migration
         try:
             self._open()
         except LocalError:
@@ -132,6 +142,8 @@ class Store:
             self.is_on_disk = False  # even a reader needs space for the write-ahead log's index
             self._open()
             self.query("PRAGMA query_only = ON")
+        if create:
+            self.expect_change()
         if catch_up and self.is_shared:
             self._catch_up_on_opening()
 
@@ -146,7 +158,27 @@ class Store:
     @property
     def is_shared(self) -> bool:
         """Whether the store is a copy of the cluster's (rule 7)."""
-        return self.is_on_disk and os.path.exists(self.folder / KEY_FILE)  # noqa: PTH110 - never raises
+        has_file = self.is_on_disk or self._is_preview
+        return has_file and os.path.exists(self.folder / KEY_FILE)  # noqa: PTH110 - never raises
+
+    def expect_change(self) -> None:
+        """Migrate an older file now, so that a refusal comes before any other step of a change."""
+        if not is_only_reading():
+            self.migrate()
+
+    def migrate(self) -> None:
+        """Replace a preview by the migrated file (rule 8). Raises StoreVersionError."""
+        with self._lock:
+            if not self._is_preview:
+                return
+            check_migration(self.folder)
+            preview = self._database
+            self._is_preview = False
+            self.is_on_disk = True
+            try:
+                self._open(may_migrate=True)
+            finally:
+                preview.close()
 
     def __enter__(self) -> Self:
         return self
@@ -210,7 +242,7 @@ class Store:
 
     @contextmanager
     def transaction(
-        self, *, sync: bool = True, optimistic: bool = False
+        self, *, sync: bool = True, optimistic: bool = False, derived: bool = False
     ) -> Generator[sqlite3.Connection]:
         """Change the store atomically. A nested call joins the outer transaction.
 
@@ -219,14 +251,33 @@ class Store:
 
         So does an `optimistic` one, whose commit raises StoreConflictError unless the copy was
         current. If it changes no replicated row, what it has read may be out of date.
+
+        A `derived` one only copies what a file or the cluster has, and the next reader would copy
+        it again. So it changes a preview, where any other transaction migrates the file first.
         """
         with self._lock:
-            if self._database.in_transaction:
+            if not (derived or self._is_deriving):
+                self.migrate()
+            if self._is_preview:
+                with self._deriving():
+                    yield self._database
+            elif self._database.in_transaction:
                 with self._errors():
                     yield self._database
             else:
                 with self._replicated(sync=sync, optimistic=optimistic):
                     yield self._database
+
+    @contextmanager
+    def _deriving(self) -> Generator[None]:
+        """Run a transaction on a preview. Those that are nested in it are derived too."""
+        was_deriving = self._is_deriving
+        self._is_deriving = True
+        try:
+            with self._writing(sync=False):
+                yield
+        finally:
+            self._is_deriving = was_deriving
 
     def on_failure(self, undo: Callable[[], object]) -> None:
         """Undo a change of a file, if a shared store's current transaction fails."""
@@ -236,20 +287,30 @@ class Store:
         """Read the cluster's changes into a shared store."""
         with self._lock, self._errors():
             self._follow_replacement()
-            if replica := self.replica():
+            if self._is_preview:
+                self._catch_up_preview(timeout_s)
+            elif replica := self.replica():
                 if replica.head is None:  # its rows may become the cluster's first records
                     self._start_change_log()
                 replica.catch_up(lambda: self._writing(sync=False), timeout_s)
                 if self.query("SELECT 1 FROM office_head WHERE is_scrub_due"):
                     self._scrub_copy()
 
+    def _catch_up_preview(self, timeout_s: float | None) -> None:
+        """Read the cluster's changes into memory. Neither the folder nor the cluster changes."""
+        replica = self._open_replica()
+        if replica and replica.head is not None:  # without a head, it would found the office
+            replica.catch_up(lambda: self._writing(sync=False), timeout_s)
+
     def amend(self, amendment: Amendment) -> None:
         """Commit a change of a shared store's head."""
+        self.migrate()
         with self._lock, self._replicated(sync=True, amendment=amendment):
             pass
 
     def choose(self, *, own: bool) -> None:
         """Replace the cluster's store by this copy, or the reverse."""
+        self.migrate()
         with self._lock, self._errors():
             self._start_change_log()
             if replica := self.replica():
@@ -259,8 +320,16 @@ class Store:
 
     def replica(self) -> Replica | None:
         """Return the object that replicates this store, or None if it is not shared."""
-        key = load_key(self.folder) if self.is_on_disk else None
-        return Replica(self._database, key, connection_of(self.folder)) if key else None
+        return self._open_replica() if self.is_on_disk else None
+
+    def _open_replica(self) -> Replica | None:
+        key = load_key(self.folder)
+        if key is None:
+            return None
+        connection = connection_of(self.folder)
+        return Replica(
+            self._database, key, connection, migration.check_office, writes_files=self.is_on_disk
+        )
 
     def columns(self, table: Table) -> list[str]:
         """Return the names of a table's columns."""
@@ -268,8 +337,13 @@ class Store:
         return [name for (name,) in rows]
 
     def content(self) -> bytes:
-        """Return the content of a store's file with this stand-in's data."""
+        """Return the content of a store's file with this stand-in's data.
+
+        It keeps the version of the folder's file, so that an older desk can still open it.
+        """
         with self._lock, self._errors():
+            if self._version_found:
+                self._database.execute(f"PRAGMA user_version = {self._version_found}")
             return _serialize(self._database)
 
     def scrub(self) -> None:
@@ -277,6 +351,7 @@ class Store:
 
         The nodes and the other desks of a shared store do the same.
         """
+        self.migrate()
         if self.is_shared:
             self.amend(Amendment(lambda head: head._replace(scrubs=head.scrubs + 1)))
         self._vacuum()
@@ -386,7 +461,7 @@ class Store:
             self._open()
             former.close()
 
-    def _open(self) -> None:
+    def _open(self, *, may_migrate: bool = False) -> None:
         if self.is_on_disk and (not self.path.exists() or (self.folder / _REPLACEMENT).exists()):
             _create(self.folder)
             self._check_in_place()  # pins the new file
@@ -404,11 +479,21 @@ class Store:
         self._database = database
         self._identity = file_identity
         self._has_change_log = idle is not None and idle.has_change_log
-        self._migrate()
+        self._version_found = self.version()
+        if self.is_on_disk and _is_older(self._version_found) and not may_migrate:
+            self._open_preview()
+            return
+        self._apply_migrations()
         if self.is_on_disk:  # the first read has opened the side files
             self._side_files = self._find_side_files()
             with self._pins.lock:
                 self._pins.users.add(self)
+
+    def _open_preview(self) -> None:
+        self._database.close()
+        self.is_on_disk = False
+        self._is_preview = True
+        self._open()
 
     def _find_side_files(self) -> dict[str, tuple[int, ...]]:
         """Return the identities of the side files that exist, by path."""
@@ -420,18 +505,18 @@ class Store:
     def _connect(self) -> sqlite3.Connection:
         return connect(self.path) if self.is_on_disk else _copy(self.path)
 
-    def _migrate(self) -> None:
-        if self._version() < len(MIGRATIONS):
+    def _apply_migrations(self) -> None:
+        if self._version_found < len(MIGRATIONS):
             with self._writing(sync=True) as database:
-                for migrate in MIGRATIONS[self._version() :]:
+                for migrate in MIGRATIONS[self.version() :]:
                     migrate(database, self.folder)
                 database.execute(f"PRAGMA user_version = {len(MIGRATIONS)}")
 
-    def _version(self) -> int:
+    def version(self) -> int:
+        """Return the store's version. Raises StoreVersionError if it is too new to be used."""
         [(version,)] = self.query("PRAGMA user_version")
         if version > len(MIGRATIONS):
-            problem = f"a newer version of Quorate has written {self.path}; upgrade this one"
-            raise local_error(problem, code="store-newer", file=self.path)
+            raise newer_store(self.path)
         return int(version)
 
     @contextmanager
@@ -440,6 +525,58 @@ class Store:
             yield
         except sqlite3.DatabaseError as error:
             raise _store_error(self.path, error) from error
+
+
+def expect_change(folder: Path) -> None:
+    """Call this before a change of the cluster that the store must follow: see `Store.migrate`."""
+    if _is_older(_read_version(folder / STORE_FILE)):
+        Store(folder, catch_up=False).close()
+
+
+def check_migration(folder: Path) -> None:
+    """Raise StoreVersionError unless a folder's file may get the newest version now.
+
+    The file may be damaged. If its version cannot be read, it may be an older one.
+    """
+    path = folder / STORE_FILE
+    version = _read_version(path)
+    if version == 0:
+        migration.check_hold(folder)
+    if not _is_older(version):
+        return
+    migration.check_file(path, partial(_is_used_by_older, path))
+    if load_key(folder) is not None:
+        migration.check_office_if_older(connection_of(folder))
+
+
+def _is_older(version: int) -> bool:
+    """Return whether an earlier release has used a file. One of version 0 is still empty."""
+    return 0 < version < len(MIGRATIONS)
+
+
+def _read_version(path: Path) -> int:
+    """Return a file's version, or 0 if it cannot be read."""
+    if is_too_short(path):  # SQLite would delete its log
+        return 0
+    with suppress(sqlite3.Error), closing(connect(path)) as database:
+        [(version,)] = database.execute("PRAGMA user_version")
+        return int(version)
+    return 0
+
+
+def _is_used_by_older(path: Path) -> bool:
+    """Return whether a file has an older version, and another connection has it open."""
+    if not _is_older(_read_version(path)):
+        return False
+    try:
+        with closing(connect(path)) as database:
+            # With a write-ahead log, even an idle connection keeps a shared lock on the file.
+            database.executescript(
+                "PRAGMA busy_timeout = 0; PRAGMA locking_mode = EXCLUSIVE; BEGIN IMMEDIATE"
+            )
+    except sqlite3.DatabaseError as error:
+        return error.sqlite_errorcode & _PRIMARY_CODE_MASK == sqlite3.SQLITE_BUSY
+    return False
 
 
 def check_in_place(pins: FolderPins) -> None:

@@ -11,7 +11,7 @@ from quorate_common.files.locking import lock_file
 from quorate_office.store.database import Store
 from quorate_office.store.replication.connection import connection_of
 from quorate_office.store.replication.errors import StoreConflictError
-from quorate_office.store.replication.leases import Lease, holding, mark_of
+from quorate_office.store.replication.leases import Lease, holding, is_held_elsewhere
 from quorate_office.store.replication.office_key import KEY_FILE, load_key
 
 T = TypeVar("T")
@@ -49,9 +49,7 @@ def lease(
 
 def is_leased_elsewhere(folder: Path, name: str) -> bool:
     """Return whether another desk had a lease when this process last read the cluster."""
-    connection = connection_of(folder)
-    holder = connection.leases.get(name)
-    return holder is not None and not holder.startswith(mark_of(connection.folder))
+    return is_held_elsewhere(connection_of(folder), name)
 
 
 def is_shared(folder: Path) -> bool:

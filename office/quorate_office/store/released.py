@@ -40,7 +40,7 @@ class Documents:
         is_shared = self.store.is_shared
         # Reading must work without the cluster. The file is then taken up by a later read.
         tolerated = (LocalError,) if is_shared else ()
-        with suppress(*tolerated), self.store.transaction(sync=is_shared):
+        with suppress(*tolerated), self.store.transaction(sync=is_shared, derived=True):
             content = self._current(name)  # again, since a writer may have been half done
             if content is None and is_shared:  # rule 2: the deleted file comes back
                 content = self._stored(name)

@@ -75,6 +75,7 @@ def salvage(folder: Path) -> None:
     before = database.identity(path)
     if not is_damaged(folder):
         return
+    database.check_migration(folder)  # the new file has the newest version
     with database.replacing(folder), ExitStack() as stack:
         if database.identity(path) != before:  # somebody else has done it
             return

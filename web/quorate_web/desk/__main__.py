@@ -8,8 +8,9 @@ import logging
 import os
 import socket
 import sys
-from collections.abc import AsyncGenerator, Generator
+from collections.abc import AsyncGenerator, Generator, Iterable
 from contextlib import asynccontextmanager, contextmanager, nullcontext, suppress
+from functools import partial
 from pathlib import Path
 
 import uvicorn
@@ -21,6 +22,7 @@ from quorate_common.browser import open_privately
 from quorate_common.memory import reuse_freed_memory
 from quorate_common.output_queue import queue_output
 from quorate_common.watchdog import watchdog
+from quorate_office import sharing
 from quorate_web.desk import jobs
 from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
@@ -39,18 +41,20 @@ def main(arguments: list[str] | None = None) -> int:
     reuse_freed_memory()
     args = _parser().parse_args(arguments)
     with queue_output():
-        return _run(args)
+        try:
+            _run(args)
+        except LocalError as error:
+            print(f"error: {error}", file=sys.stderr)  # noqa: T201 - it is for people
+            return error.exit_code
+    return 0
 
 
-def _run(args: argparse.Namespace) -> int:
+def _run(args: argparse.Namespace) -> None:
     logging.basicConfig(level=logging.WARNING, format="%(levelname)s %(message)s")
-    try:
-        profile = load_officer_profile(args.cluster)
-        listener = _listen(args.port)
-        portal = listen_at(args.portal_socket) if args.portal_socket else None
-    except LocalError as error:
-        print(f"error: {error}", file=sys.stderr)  # noqa: T201 - it is for people
-        return error.exit_code
+    profile = load_officer_profile(args.cluster)
+    listener = _listen(args.port)
+    portal = listen_at(args.portal_socket) if args.portal_socket else None
+    sharing.migrate_for_desk(args.folder, args.cluster, is_hosted=False)
     key = DeskSecret()
     port = listener.getsockname()[1]
     link = f"http://{LOOPBACK}:{port}/#{key.secret}"
@@ -76,13 +80,19 @@ def _run(args: argparse.Namespace) -> int:
         access_log=False,
         proxy_headers=False,
     )
+    server = uvicorn.Server(config)
     with (
         _browser(link, wanted=not args.no_browser),
-        jobs.running(desk),
+        jobs.running(desk, partial(stop_servers, [server])),
         suppress(KeyboardInterrupt),
     ):
-        uvicorn.Server(config).run(sockets=[listener])
-    return 0
+        server.run(sockets=[listener])
+
+
+def stop_servers(servers: Iterable[uvicorn.Server]) -> None:
+    """Ask servers to close their listeners, and to end. Any thread may call it."""
+    for server in servers:
+        server.should_exit = True
 
 
 def _parser() -> argparse.ArgumentParser:

@@ -1,6 +1,6 @@
 """Starts and stops the desk's background jobs."""
 
-from collections.abc import Generator
+from collections.abc import Callable, Generator
 from contextlib import closing, contextmanager
 from functools import partial
 
@@ -19,11 +19,13 @@ _HOUR_S = 3600
 
 
 @contextmanager
-def running(desk: DeskSite) -> Generator[None]:
+def running(desk: DeskSite, stop_desk: Callable[[], object] = lambda: None) -> Generator[None]:
     """Run the periodic jobs while the context lasts, and then stop every job.
 
-    The desk's folder is pinned for as long.
+    The desk's folder is pinned for as long. If its store becomes newer than this program, a job
+    calls `stop_desk`, and the context then ends with the reason, as a LocalError.
     """
+    version_watch = folder_watch.VersionWatch(desk.folder, stop_desk)
     # Other desks learn a hosted desk's voting site from the accounts, so it is not announced here.
     site = "" if desk.hosted else desk.served_site
     with (
@@ -31,8 +33,11 @@ def running(desk: DeskSite) -> Generator[None]:
         sharing.following(desk.folder, desk.settings.cluster, site),
         closing(desk.state.jobs),
     ):
+        desk.state.jobs.every("version", folder_watch.POLL_S, version_watch.poll)
         _schedule(desk)
         yield
+    if version_watch.error is not None:
+        raise version_watch.error
 
 
 def _schedule(desk: DeskSite) -> None:

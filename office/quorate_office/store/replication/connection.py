@@ -66,6 +66,7 @@ class Connection:
         leases: each lease's holder by its name, as of the last read.
         scrubs: how often this process has followed another desk's `Store.scrub`.
         followed: while a desk keeps the copy current, the cluster's folder that it was given.
+        is_hosted: whether this process is the folder's hosted desk.
         profile: the profile that the last call has used.
         idle: the connections to the copy that a desk keeps for its next pages and jobs.
     """
@@ -80,6 +81,7 @@ class Connection:
         self.leases = dict[str, bytes]()
         self.scrubs = 0
         self.followed: Path | None = None
+        self.is_hosted = False
         self.profile: Profile | None = None
         self.idle = IdleConnections()
         self._lock = Lock()
@@ -121,6 +123,10 @@ class Connection:
     def read_head(self, timeout_s: float | None = None) -> ReadRecordsResponse:
         """Return the cluster's head and leases, without any record."""
         return self.call(lambda client: client.read_records(_AFTER_ALL_RECORDS), timeout_s)
+
+    def note_leases(self, page: ReadRecordsResponse) -> None:
+        """Remember the leases' holders."""
+        self.leases = {lease.name: lease.holder for lease in page.leases}
 
     def reset(self) -> None:
         """Forget what was seen, since the folder has another key now."""

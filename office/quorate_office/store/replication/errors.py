@@ -22,6 +22,16 @@ class LeaseLostError(LocalError):
     """Another desk has taken over a lease. Nothing was changed."""
 
 
+class StoreVersionError(LocalError):
+    """A store is newer than this program, or is older and must not be migrated now."""
+
+
+def newer_store(path: Path) -> StoreVersionError:
+    """Return the error for a store, or a shared folder, that this version cannot use."""
+    problem = f"a newer version of Quorate has written {path}; upgrade this one"
+    return StoreVersionError(Message(problem, code="store-newer", file=path))
+
+
 def unavailable(reason: object) -> StoreUnavailableError:
     """Return the error for a cluster that does not answer."""
     problem = (

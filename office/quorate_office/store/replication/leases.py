@@ -27,6 +27,8 @@ from quorate_office.store.replication.connection import Connection
 from quorate_office.store.replication.office_key import KEY_FILE
 from quorate_proto.v1.store_pb2 import StoreLease
 
+JOBS = "jobs"
+"""The lease of the desk that runs the jobs."""
 _MARK_BYTES = 8
 _SERIAL_BYTES = 8
 _POLL_S = 0.2
@@ -96,6 +98,12 @@ def mark_of(folder: Path) -> bytes:
         raise read_error(folder / KEY_FILE, error) from error
     identity = socket.gethostname(), str(folder), key_file.st_ino, key_file.st_ctime_ns
     return sha256(ascii(identity).encode()).digest()[:_MARK_BYTES]
+
+
+def is_held_elsewhere(connection: Connection, name: str) -> bool:
+    """Return whether another folder had a lease when this process last read the cluster."""
+    holder = connection.leases.get(name)
+    return holder is not None and not holder.startswith(mark_of(connection.folder))
 
 
 @contextmanager

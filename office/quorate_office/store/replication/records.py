@@ -134,13 +134,16 @@ class Incoming:
         _update_index(self._database, deleted_ids, sorted(new_entries))
         self._store(deleted_keys, written_rows)
 
-    def finish(self, digest: int, folder: Path) -> None:
-        """Compare the result with the cluster's head, and write the documents' files."""
+    def finish(self, digest: int) -> None:
+        """Compare the result with the cluster's head."""
         if self._digest % DIGEST_MODULUS != digest:
             raise MismatchError
         if self._applied.tables & {CODES.name, ERASED_NUMBERS.name}:
             rows.outdate_code_file(self._database)
         rows.clear_log(self._database)  # received rows must not be sent back
+
+    def write_files(self, folder: Path) -> None:
+        """Write the files of the received documents, after `finish`."""
         # In this order, a logo comes before the settings that name it.
         for received in sorted(self._documents.values(), key=lambda document: document.name):
             documents.write(folder, received)
@@ -161,7 +164,7 @@ class Incoming:
     def _receive_document(
         self, layout: RecordLayout, name: str, content: bytes | None
     ) -> bytes | None:
-        """Note a document for `finish`, and return it as this desk stores it. None deletes it."""
+        """Note a document, and return it as this desk stores it. None deletes it."""
         earlier = self._documents.get((layout.name, name))
         before = earlier.before if earlier else documents.stored(self._database, layout.table, name)
         after = None if content is None else documents.incoming(name, content, before)

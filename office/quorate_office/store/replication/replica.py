@@ -64,12 +64,22 @@ class Amendment(NamedTuple):
 class Replica:
     """A store's copy, on one of its connections. Everything raises LocalError.
 
-    Methods without `writing` work in the current transaction.
+    Methods without `writing` work in the current transaction. Without `writes_files`, the files of
+    the documents that it receives stay as they are. `check_migration` raises unless a commit may
+    give an older office this version.
     """
 
     def __init__(
-        self, database: sqlite3.Connection, key: OfficeKey, connection: Connection
+        self,
+        database: sqlite3.Connection,
+        key: OfficeKey,
+        connection: Connection,
+        check_migration: Callable[[Connection], None],
+        *,
+        writes_files: bool = True,
     ) -> None:
+        self._check_migration = check_migration
+        self._writes_files = writes_files
         self._database = database
         self.key = key
         self.connection = connection
@@ -262,7 +272,9 @@ class Replica:
             page = self._read(page.next)
         if remote.revision < min_revision:
             raise MismatchError
-        incoming.finish(remote.digest, self.connection.folder)
+        incoming.finish(remote.digest)
+        if self._writes_files:
+            incoming.write_files(self.connection.folder)
         local = self.head
         self._save(remote)
         if local is not None and local.scrubs != remote.scrubs:
@@ -322,6 +334,8 @@ class Replica:
         may_merge: bool = True,
     ) -> None:
         """Send a commit, and merge the other desks' changes for as long as they overtake it."""
+        if self.head and 0 < self.head.schema < len(MIGRATIONS):
+            self._check_migration(self.connection)
         request.fences.extend(leases.fences(self.connection))
         if amendment.recovery_key is not None:
             request.recovery_key = amendment.recovery_key
@@ -378,7 +392,7 @@ class Replica:
     def _read(self, after: int, timeout_s: float | None = None) -> pb.ReadRecordsResponse:
         page = self.connection.call(lambda client: client.read_records(after), timeout_s)
         self.connection.cluster_id = page.cluster_id
-        self.connection.leases = {lease.name: lease.holder for lease in page.leases}
+        self.connection.note_leases(page)
         return page
 
     def _head_of(self, page: pb.ReadRecordsResponse) -> Head:
@@ -389,10 +403,7 @@ class Replica:
             self.connection.state = State.FOREIGN
             raise errors.foreign(self.connection.folder)
         if head.schema > len(MIGRATIONS):
-            problem = (
-                f"a newer version of Quorate has written {self.connection.folder}; upgrade this one"
-            )
-            raise local_error(problem, code="store-newer", file=self.connection.folder)
+            raise errors.newer_store(self.connection.folder)
         return head
 
     def _save(self, head: Head) -> None:

@@ -90,4 +90,8 @@ MIGRATIONS: tuple[Callable[[sqlite3.Connection, Path], None], ...] = (
     _add_missing_tables,  # packed mail
     _add_missing_tables,  # the tables of version 0.8
 )
-"""The migration at index N leads from version N to N + 1. It gets the officer's folder."""
+"""The migration at index N leads from version N to N + 1. It gets the officer's folder.
+
+A migration must also work on a store that has had it already, and must leave the tables usable for
+the previous release: a backup is made from a migrated copy, but keeps the version of its original.
+"""

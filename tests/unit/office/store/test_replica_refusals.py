@@ -7,6 +7,7 @@ from functools import cache
 import pytest
 
 from quorate_client import LocalError
+from quorate_office.store import migration
 from quorate_office.store.replication import records, rows
 from quorate_office.store.replication.connection import Connection
 from quorate_office.store.replication.office_key import KEY_FILE, OfficeKey, load_key
@@ -33,7 +34,7 @@ class Desk:
         database.execute("PRAGMA foreign_keys = ON")
         rows.start_log(database)
         self.database = database
-        self.replica = Replica(database, KEY, connection)
+        self.replica = Replica(database, KEY, connection, migration.check_office)
 
     @contextmanager
     def writing(self):

@@ -37,7 +37,7 @@ from quorate_office.accounts.address import (
 from quorate_office.accounts.model import Accounts
 from quorate_office.organisation.settings import Organisation
 from quorate_web.desk import jobs
-from quorate_web.desk.__main__ import load_officer_profile
+from quorate_web.desk.__main__ import load_officer_profile, stop_servers
 from quorate_web.desk.hosted.access import Access
 from quorate_web.desk.hosted.app import make_hosted_desk
 from quorate_web.desk.portal.app import close_portal, make_portal, make_site_portal
@@ -183,11 +183,11 @@ async def _serve(options: _Options) -> None:
             open_listener(portal.settings) if portal else nullcontext() as portal_socket,
         ):
             _prepare_folder(options.folder, settings.cluster)
-            with jobs.running(desk):
+            servers = {desk_socket: make_server(app, settings)}
+            with jobs.running(desk, lambda: stop_servers(list(servers.values()))):
                 await _save_addresses(access, options)
                 await _print_addresses(access, options)
                 async with _background_tasks(desk, access), _portal_app(desk) as portal_app:
-                    servers = {desk_socket: make_server(app, settings)}
                     if portal and portal_socket:
                         servers[portal_socket] = make_server(portal_app, portal.settings)
                     await _serve_all(servers)
@@ -222,19 +222,19 @@ async def _serve_all(servers: Mapping[socket, uvicorn.Server]) -> None:
 
     async def serve(listener: socket) -> None:
         await servers[listener].serve(sockets=[listener])
-        for server in servers.values():
-            server.should_exit = True
+        stop_servers(servers.values())
 
     await asyncio.gather(*map(serve, servers))
 
 
 def _prepare_folder(folder: Path, cluster: Path) -> None:
-    """Make the folder, and share it if it is new.
+    """Make the folder, migrate its store, and share it if it is new.
 
     A damaged store or damaged settings do not stop the desk, since its pages report them.
     """
     with writing(folder):
         folder.mkdir(parents=True, exist_ok=True)
+    sharing.migrate_for_desk(folder, cluster, is_hosted=True)
     try:
         sharing.share_if_new(folder, cluster)
     except LocalError as error:
