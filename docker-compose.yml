@@ -5,11 +5,14 @@
 # Just the cluster: `docker compose up --detach --wait n1 n2 n3`. With QUORATE_LAB=1, new volumes
 # become a lab for the course's clients: no TLS, and anyone is an officer.
 #
+# To try a new version, QUORATE_TRIAL gives its image another name. Only the nodes, `init`, `restore`
+# and `cli` use that name, so the desk keeps its version: see docs/operations/trying-an-upgrade.md.
+#
 # More nodes: `quorate compose --nodes 5 > docker-compose.override.yml`, which repeats the node
 # settings below. This file works with Compose 2 and newer, and with 1.29.
 
 x-node: &node
-  image: ${QUORATE_IMAGE:-quorate:local}
+  image: ${QUORATE_IMAGE:-quorate:local}${QUORATE_TRIAL:-}
   pull_policy: never  # `init` builds it
   depends_on:
     init:
@@ -115,6 +118,7 @@ services:
   # Creates the keys and certificates once, and fills the volumes.
   init:
     <<: *tool
+    image: &newest-image ${QUORATE_IMAGE:-quorate:local}${QUORATE_TRIAL:-}
     build: &build
       context: .
       args:  # see Dockerfile
@@ -125,6 +129,7 @@ services:
     command: []
     environment:
       <<: [*settings, *off-site, *lab]
+      QUORATE_TRIAL: ${QUORATE_TRIAL:-}
     network_mode: none
     mem_limit: 2g  # for restoring a large backup
     volumes: &all-volumes
@@ -165,6 +170,7 @@ services:
   # It is the only service with both the vault and a network, and refuses a vault that is filled.
   restore:
     <<: *tool
+    image: *newest-image
     profiles: [restore]
     build: *build
     entrypoint: quorate compose init --nodes 3 --restore off-site --key -
@@ -249,11 +255,10 @@ services:
 
   # Prints a one-time link to the desk, until an officer has a passkey.
   # `docker compose run --rm link NAME` invites an officer at any time.
-  link:
+  # It depends on no service, because `run` would replace that one's container after a build.
+  link: &link
     <<: *tool
-    depends_on:
-      desk:
-        condition: service_healthy
+    profiles: [link]
     entrypoint: ["quorate", "desk", "invite", "--folder", "/home/quorate"]
     command: ["--first"]
     working_dir: /home/quorate
@@ -261,12 +266,20 @@ services:
     volumes: ["officers:/home/quorate"]
     logging: {driver: none}  # the link is a secret
 
+  # The same for `up`, once the desk runs.
+  first-link:
+    <<: *link
+    profiles: []
+    depends_on:
+      desk:
+        condition: service_healthy
+
   # Never runs. `up --wait` lets a service exit only if another one waits for that.
   after-link:
     <<: *tool
     deploy: {replicas: 0}
     depends_on:
-      link:
+      first-link:
         condition: service_completed_successfully
     network_mode: none
 
@@ -322,6 +335,7 @@ services:
   # `docker compose run --rm cli vote ...`: voters' keys and the officers' certificates are in its volume.
   cli:
     <<: *tool
+    image: *newest-image
     profiles: [cli]
     entrypoint: ["quorate"]
     command: ["--help"]

@@ -27,7 +27,7 @@ from support.nodes.cluster import eventually, free_ports
 
 LABEL = "com.docker.compose"
 WEB = ("w1", "w2", "w3")
-# The engine starts several processes for each check. `link` waits for the desk's.
+# The engine starts several processes for each check. `first-link` waits for the desk's.
 HEALTH_INTERVAL, DESK_HEALTH_INTERVAL = "30s", "15s"
 SETTINGS = (
     "LAB",
@@ -40,6 +40,7 @@ SETTINGS = (
     "ACME_ROOT",
     "BACKUP_OFF_SITE",
     "CPUS",
+    "TRIAL",
 )
 CALL_S = 2.0
 TIMEOUT_S = 180.0  # for a cluster of containers on a busy machine; never a measurement
@@ -92,7 +93,7 @@ class Project:
         tool = {"volumes": mounts} | fair_share()
         server = tool | {"healthcheck": {"interval": HEALTH_INTERVAL}}
         services = dict.fromkeys(
-            ("init", "renew", "restore", "cli", "link", "backups", "caddy"), tool
+            ("init", "renew", "restore", "cli", "link", "first-link", "backups", "caddy"), tool
         )
         services |= dict.fromkeys((*self.names, *WEB), server)
         services["desk"] = tool | {"healthcheck": {"interval": DESK_HEALTH_INTERVAL}}

@@ -68,6 +68,7 @@ def tour() -> str:
 def paste(project: Project, lines: str) -> str:
     """Run a document's commands with the Compose that is here; return what they print."""
     lines = lines.replace("git pull\n", "").replace("docker compose build\n", "")
+    lines = lines.replace("docker tag quorate:local quorate:previous\n", "")
     lines = re.sub(r"ssh \S+ 'cd quorate && (.*)'", r"\1", lines)
     if not can_wait():
         lines = lines.replace("up --detach --wait", "up --detach")
@@ -156,7 +157,7 @@ def test_a_dead_target_lets_up_succeed_and_the_desk_sees_it(project: Project, ta
 
 
 def test_each_server_has_only_what_it_needs(project: Project) -> None:
-    for service in (*SERVERS, "link"):
+    for service in (*SERVERS, "first-link"):
         assert_hardened(project, service)
     script = "ls cluster/officers; cat /proc/net/route"
     seen = docker("exec", project.container("desk"), "sh", "-c", script)
@@ -213,7 +214,7 @@ def test_a_domain_brings_https_and_restarts_the_nodes_without_the_course_login(p
         settings = project.files(name, "/var/lib/quorate/node/node.toml")[""]
         assert b"course_login = false" in settings
         assert project.inspect(name)["Created"] > project.inspect("init")["Created"]
-    assert project.inspect("link")["HostConfig"]["LogConfig"]["Type"] == "none"
+    assert project.inspect("first-link")["HostConfig"]["LogConfig"]["Type"] == "none"
     assert link.rpartition("#")[2] not in project.log("desk") + project.log("caddy")
     docker("exec", project.container("desk"), "quorate", "page", "check", SITE)
 
@@ -279,7 +280,7 @@ def test_from_the_link_to_the_result_while_web_servers_and_the_leader_die(
     result = ask(project, lambda client: client.get_results(TITLE))
     assert [each.count for each in result.counts] == [3, 0]
 
-    again = docker("start", "--attach", project.container("link"))  # as a second `up` does
+    again = docker("start", "--attach", project.container("first-link"))  # as a second `up` does
     assert again == DESK
     codes = [parse_qs(urlsplit(each).fragment)["code"][0] for each in links]
     assert not any(code in project.log("caddy") for code in codes)

@@ -163,6 +163,11 @@ def compose_init(  # noqa: PLR0913  one argument per option
         raise typer.BadParameter("give --hold or --release alone")
     if hold:
         lines = [held_line(mounts.hold())]
+        if not os.environ.get("QUORATE_TRIAL"):  # no refusal: a script would go on without a hold
+            console.warn(
+                "QUORATE_TRIAL is not set, so `docker compose up` would replace the desk; see"
+                ' "While the hold stands" in docs/operations/trying-an-upgrade.md'
+            )
     elif release:
         lines = [released_line(was_held=mounts.release())]
     elif only_renew:

@@ -17,7 +17,7 @@ FIRST_OFFICER_HOST_PORT = 7501
 
 NODE_TEMPLATE = """\
 x-node: &node
-  image: ${QUORATE_IMAGE:-quorate:local}
+  image: ${QUORATE_IMAGE:-quorate:local}${QUORATE_TRIAL:-}
   pull_policy: never  # `init` builds it
   depends_on:
     init:

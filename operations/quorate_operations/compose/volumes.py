@@ -20,7 +20,8 @@ Rule 8: the profiles and the nodes' settings record whether the volumes are a la
 changes, because anyone could have written to a lab, and a lab would expose real ballots.
 Rule 9: a new installation has the portal unless `.env` switches it off. One that an earlier release
 made has none until `.env` switches it on.
-Rule 10: a hold on an upgrade is also in the vault, so that a refilled volume gets it.
+Rule 10: a hold on an upgrade is also in the vault, so that a refilled volume gets it. It is also
+beside the profiles of the officers and the desk, so that their store is safe while no node answers.
 """
 
 import shutil
@@ -43,6 +44,7 @@ from quorate_common.files.staging import (
     remove_abandoned,
 )
 from quorate_common.files.writing import folder_entries, sync_folder
+from quorate_common.upgrade_hold import HOLD_FILE, encode_hold
 from quorate_operations.backups.keys import ensure_backup_key
 from quorate_operations.backups.receipt_keys import KeySource, install_keys
 from quorate_operations.backups.source import Source
@@ -141,12 +143,20 @@ class Volumes:
     def hold(self) -> int:
         """Hold the nodes at their data format, and return that. Raises LocalError."""
         with self._locked([]):
-            return set_hold(self._node_folders())
+            max_format = set_hold(self._node_folders())
+            hold = encode_hold(max_format)
+            _update(NewContent(folder / HOLD_FILE, hold) for folder in self._profile_folders())
+            return max_format
 
     def release(self) -> bool:
         """Release the hold, and return whether there was one. Raises LocalError."""
         with self._locked([]):
-            return bool(release_hold(self._node_folders()))
+            return bool(release_hold([*self._node_folders(), *self._profile_folders()]))
+
+    def _profile_folders(self) -> list[Path]:
+        """Return the folders in which commands and the desk find the cluster (rule 10)."""
+        folders = [self.officers / CLUSTER, self.registrar]
+        return [folder for folder in folders if folder is not None and folder.is_dir()]
 
     def _node_folders(self) -> list[Path]:
         """Return the nodes' folders in the vault (rule 10) and in their volumes."""

@@ -103,7 +103,7 @@ def test_the_doctor_reports_a_hold_that_came_too_late(cluster: Path) -> None:
     assert findings(cluster) == {}
 
 
-def test_under_compose_a_refilled_volume_gets_the_hold_until_its_release(tmp_path: Path) -> None:
+def test_under_compose_a_refilled_volume_gets_the_hold_until_its_release(tmp_path, capsys) -> None:
     volumes = Volumes(tmp_path / "vault", tmp_path / "officers", tmp_path / "nodes")
     for folder in (volumes.vault, volumes.officers, *(volumes.nodes / name for name in NAMES)):
         folder.mkdir(parents=True)
@@ -116,6 +116,8 @@ def test_under_compose_a_refilled_volume_gets_the_hold_until_its_release(tmp_pat
     init.append(f"--volumes={volumes.nodes}")
     assert main([*init, "--hold", "--release"]) == 2
     assert main([*init, "--hold"]) == 0
+    assert "QUORATE_TRIAL is not set" in capsys.readouterr().err
+    assert read_hold(volumes.officers / "cluster") == Hold(PREVIOUS)
     shutil.rmtree(volumes.nodes / "n2/node")
     volumes.fill(plan_containers(3), [])
     assert [read_hold(volumes.nodes / name / "node") for name in NAMES] == [Hold(PREVIOUS)] * 3
