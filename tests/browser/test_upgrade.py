@@ -19,9 +19,9 @@ from support.pages.officer import open_desk
 from support.pages.trustee import BrowserTrustee
 from support.pages.web_server import WebServer, wait_ready
 from support.pages.window import DESKTOP, Window
-from support.processes.former_program import FormerProgram, why_not
+from support.processes.former_program import NEWEST_RELEASE, FormerProgram, why_not
 
-RELEASE = "dc8bcef"
+RELEASE = NEWEST_RELEASE
 pytestmark = [
     pytest.mark.cluster,
     pytest.mark.extended,

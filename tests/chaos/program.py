@@ -10,7 +10,7 @@ from tempfile import TemporaryDirectory
 from chaos.broken_node import BROKEN
 from quorate_operations.processes.process_table import node_command
 from quorate_operations.provision import Plan, provision
-from support.processes.former_program import FormerProgram
+from support.processes.former_program import NEWEST_RELEASE, FormerProgram
 
 Command = Callable[[Path], Sequence[str]]
 """What starts a node with its configuration file."""
@@ -43,7 +43,7 @@ def origin_of(broken: str, *, former: bool, impatient: bool) -> Generator[Origin
         yield Origin(command=command)
         return
     with TemporaryDirectory() as scratch:
-        program = FormerProgram(Path(scratch) / "former")
+        program = FormerProgram(Path(scratch) / "former", NEWEST_RELEASE)
         yield Origin(
             program.make_cluster, command, lambda file: [*program.prefix, *node_command(file)]
         )

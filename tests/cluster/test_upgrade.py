@@ -1,4 +1,4 @@
-"""Version 0.1, as it is in the repository's history, becomes this one: node by node, under load.
+"""The newest release becomes this version: node by node, under load.
 
 docs/reference/versions.md promises what is tried here.
 """
@@ -11,16 +11,16 @@ from pathlib import Path
 
 import pytest
 
-from quorate_client import Client, NotDone
-from quorate_common.data_format import LATEST_FORMAT, DataFormat
+from quorate_client import Client
+from quorate_common.data_format import LATEST_FORMAT
 from support.nodes.ballots import CALLERS, Ballots
 from support.nodes.cluster import LocalCluster, eventually
-from support.processes.former_program import FormerProgram, why_not
+from support.processes.former_program import NEWEST_RELEASE, FormerProgram, why_not
 
 pytestmark = [
     pytest.mark.cluster,
     pytest.mark.extended,
-    pytest.mark.skipif(bool(why_not()), reason=why_not()),
+    pytest.mark.skipif(bool(why_not(NEWEST_RELEASE)), reason=why_not(NEWEST_RELEASE)),
 ]
 
 ANSWERS = 40  # ballots answered before and after each change
@@ -52,14 +52,14 @@ class Upgrade:
         return [status.version for status in seen if status is not None]
 
     def formats(self) -> set[int]:
-        """Return what the nodes say that is switched on; 0: the former program, which says none."""
+        """Return the formats that the nodes have enabled."""
         seen = map(self._cluster.status, self._cluster.names)
         return {status.format for status in seen if status is not None}
 
 
 @contextmanager
 def former_cluster(tmp_path: Path) -> Generator[tuple[LocalCluster, FormerProgram]]:
-    former = FormerProgram(tmp_path / "former")
+    former = FormerProgram(tmp_path / "former", NEWEST_RELEASE)
     cluster = LocalCluster(tmp_path / "cluster", lab=True, make=former.make_cluster)
     try:
         for name in cluster.names:
@@ -83,16 +83,13 @@ def test_a_cluster_is_updated_node_by_node_under_load_and_loses_no_ballot(
         ballots.prepare()
         upgrade = Upgrade(cluster, former, ballots)
         assert upgrade.versions() == [former.version] * 3
-        older = pytest.raises(NotDone, match="an older node")
-        with Client(cluster.folder, timeout_s=3) as client, older:
-            client.list_members()
 
         upgrade.change("n1")
         with Client(cluster.folder) as client:
             eventually(lambda: all(each.counts for each in client.list_members()), "all count")
         upgrade.change("n1", back=True)  # the way back is open
         for name in cluster.names:
-            assert upgrade.formats() <= {0, DataFormat.V2}
+            assert upgrade.formats() == {LATEST_FORMAT - 1}
             upgrade.change(name)
         assert former.version not in upgrade.versions()
         eventually(lambda: upgrade.formats() == {LATEST_FORMAT}, "the new format is switched on")
@@ -108,7 +105,7 @@ def test_a_cluster_is_updated_node_by_node_under_load_and_loses_no_ballot(
         cluster.stop("n3")
         cluster.start("n3", prefix=former.prefix)
         assert cluster.wait_exit("n3") == 6
-        assert "newer than this program" in cluster.log("n3").read_text()
+        assert f"format {LATEST_FORMAT}" in cluster.log("n3").read_text().splitlines()[-1]
 
         cluster.start("n3")
         cluster.wait_ready()

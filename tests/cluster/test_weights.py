@@ -1,4 +1,4 @@
-"""Secret ballots on a roll with weights, also while the cluster is upgraded from 0.3."""
+"""Secret ballots on a roll with weights, also while the cluster has the data format of 0.3."""
 
 from contextlib import ExitStack
 from dataclasses import replace
@@ -6,7 +6,8 @@ from dataclasses import replace
 import pytest
 
 from quorate_client import Client, Profile, Unsupported
-from quorate_common.data_format import LATEST_FORMAT
+from quorate_common.data_format import LATEST_FORMAT, DataFormat
+from quorate_common.upgrade_hold import HOLD_FILE, encode_hold
 from release.user import User
 from support.nodes.cluster import LocalCluster, eventually
 from support.processes.former_program import FormerProgram, why_not
@@ -54,7 +55,7 @@ def former(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def club(tmp_path_factory, former):
-    """Two elections began beside a released node. The third had to wait for its upgrade."""
+    """Two elections began in the data format of 0.3. The third had to wait for a newer one."""
     user = User(tmp_path_factory.mktemp("club"))
     rows = "".join(f"{name},{weight}\n" for name, weight in WEIGHTS.items())
     (user.folder / "list.csv").write_text("name,weight\n" + rows)
@@ -63,14 +64,16 @@ def club(tmp_path_factory, former):
     cluster = LocalCluster(user.folder / "cluster", make=former.make_cluster)
     with ExitStack() as stack:
         stack.push(cluster)
+        hold = cluster.folder / "nodes/n1" / HOLD_FILE
+        hold.write_bytes(encode_hold(DataFormat.V5))
         for name in cluster.names:
-            cluster.start(name, prefix=former.prefix if name == "n1" else ())
+            cluster.start(name)
         cluster.wait_ready()
         user.run("roll", "import", "list.csv", "--codes", "codes.csv")
         refused = user.run("election", "announce", "heads.toml", "--yes", status=NOT_DONE)
         assert "data format 6" in refused.stderr
         profile = Profile.load(cluster.folder)
-        for node in profile.nodes[:2]:  # the store waits too, at a released node and at a new one
+        for node in profile.nodes[:2]:  # the store waits too, with and without the hold
             with Client(replace(profile, nodes=(node,))) as client, pytest.raises(Unsupported):
                 client.put_lease("jobs", bytes(16), 1000)
         for name in ("every", "secret"):
@@ -80,9 +83,7 @@ def club(tmp_path_factory, former):
         user.run("meeting", "create", "agm.toml")
         user.run("meeting", "add", "agm", "Only the gutter?")
         assert cluster.same_digest()
-        cluster.stop("n1")
-        cluster.start("n1")
-        cluster.wait_ready()
+        hold.unlink()
         eventually(lambda: cluster.status("n1").format == LATEST_FORMAT, "the format is enabled")
         user.run("election", "announce", "heads.toml", "--yes")
         yield user

@@ -195,9 +195,8 @@ def test_new_rules_wait_for_the_last_released_node_and_say_so(tmp_path, programs
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("commit", RELEASES[2:])
-def test_a_release_is_upgraded_node_by_node_during_an_election(tmp_path, programs, commit):
-    former = programs[commit]
+def test_the_newest_release_is_upgraded_node_by_node_during_an_election(tmp_path, programs):
+    former = programs[RELEASES[-1]]
     voters = {"n1": "Ada", "n2": "Bea", "n3": "Cyn"}
     cluster = LocalCluster(tmp_path / "cluster", make=former.make_cluster)
     user = User(tmp_path, former)

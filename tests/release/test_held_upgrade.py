@@ -1,7 +1,7 @@
 """The newest release is upgraded under load with a hold, taken back, and upgraded for good.
 
-The operator follows docs/operations/upgrading.md. `quorate up` is the release's all the time, and
-runs without `--restart`.
+The operator follows docs/operations/trying-an-upgrade.md. `quorate up` is the release's all the
+time, and runs without `--restart`.
 """
 
 import random
@@ -18,10 +18,13 @@ import pytest
 from quorate_common.data_format import LATEST_FORMAT
 from quorate_common.upgrade_hold import HOLD_FILE
 from quorate_operations.processes.process_table import running_nodes
+from release import held_office
+from release.held_office import manual_block
 from release.user import RELEASES, TIMEOUT_S, User
 from support.nodes.ballots import CALLERS, COUNTED, Ballots
 from support.nodes.cluster import LocalCluster, eventually, free_ports
 from support.processes.former_program import FormerProgram, why_not
+from support.services.mail_server import MailServer
 
 RELEASE = RELEASES[-1]
 HELD_FORMAT = LATEST_FORMAT - 1
@@ -145,6 +148,47 @@ def test_an_upgrade_under_load_is_held_taken_back_and_finished(tmp_path, monkeyp
     restore(former, "held.backup", "taken-back")
     with former.cluster("taken-back"):
         assert len(former.ask("election", "list", "--cluster", "taken-back")) == ballots.elections
+
+
+def follow(user: User, block: str) -> None:
+    """Run the `quorate` commands of a block of the manual. `Installation` does the others."""
+    for line in block.splitlines():
+        if line.startswith("quorate "):
+            user.run(*line.split()[1:])
+
+
+@pytest.mark.extended
+@pytest.mark.timeout(900)
+def test_the_old_desk_works_through_a_hold_and_sends_an_invitation_after_going_back(tmp_path):
+    installation = Installation(tmp_path)
+    LocalCluster(tmp_path / "cluster", make=installation.release.make_cluster)
+    today = User(tmp_path)
+    former = User(tmp_path, installation.release)
+    for name, content in held_office.FILES.items():
+        (tmp_path / name).write_text(content)
+    with installation.up(), MailServer() as server:
+        held_office.run_all(former.attempt, held_office.SET_UP, smtp=server.url)
+        with former.desk() as desk:
+            installation.install_today()
+            follow(today, manual_block("quorate upgrade hold cluster"))
+            await_formats(today, LATEST_FORMAT, HELD_FORMAT)
+            held_office.try_every_command(today.attempt, today.store_version, str(tmp_path))
+            assert "holds an upgrade" in today.run("desk", status=LOCAL_ERROR).stderr
+
+            go_back = manual_block("git checkout", "quorate node restart")
+            assert f"git checkout {RELEASE}\n" in go_back
+            installation.install_release()
+            follow(former, go_back)
+            await_formats(today, HELD_FORMAT, HELD_FORMAT)
+            held_office.send_invitations(desk, server)
+        with former.desk() as desk:
+            assert "Ada" in desk.open("/roll")
+
+    restored = former.at("restored")
+    source = ("../scheduled", "cluster", "--key=../cluster/backup.key", "--desk-folder=.")
+    restored.run("restore", *source, "--client-port", str(free_ports(403)))
+    assert restored.store_version() == held_office.RELEASED_STORE
+    assert restored.ask("organisation", "show")["name"] == "Rowers"
 
 
 @pytest.fixture

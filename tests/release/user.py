@@ -5,11 +5,12 @@ import fcntl
 import json
 import os
 import socket
+import sqlite3
 import subprocess
 import tarfile
 import tempfile
 from collections.abc import Generator, Sequence
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from pathlib import Path
 from typing import Any
 from unittest.mock import patch
@@ -17,11 +18,11 @@ from unittest.mock import patch
 import pytest
 
 from support.nodes.cluster import eventually
-from support.pages.scriptless_officer import Officer, officer_at_desk
+from support.pages.scriptless_officer import Officer, officer_at_desk, officer_at_hosted_desk
 from support.processes import programs
-from support.processes.former_program import FormerProgram
+from support.processes.former_program import NEWEST_RELEASE, FormerProgram
 
-RELEASES = ("bf226af", "dc8bcef", "18a21604", "5f69ddb1", "1f3a1feb")
+RELEASES = ("bf226af", "dc8bcef", "18a21604", "5f69ddb1", "1f3a1feb", NEWEST_RELEASE)
 TIMEOUT_S = 120
 REJECTED, NOT_PERMITTED = 3, 7
 
@@ -67,10 +68,20 @@ class User:
         self, *words: str, status: int = 0, typed: str = ""
     ) -> subprocess.CompletedProcess[str]:
         """Run a command, and check its exit status."""
-        given = {"cwd": self.folder, "env": self._environment}
-        ended = programs.run("quorate", *words, stdin=typed, timeout_s=TIMEOUT_S, **given)
+        ended = self.attempt(*words, typed=typed)
         assert ended.returncode == status, f"{words}: {ended.stdout}{ended.stderr}"
         return ended
+
+    def attempt(self, *words: str, typed: str = "") -> subprocess.CompletedProcess[str]:
+        """Run a command, whatever its exit status."""
+        given = {"cwd": self.folder, "env": self._environment}
+        return programs.run("quorate", *words, stdin=typed, timeout_s=TIMEOUT_S, **given)
+
+    def store_version(self) -> int:
+        """Return the version of the folder's store."""
+        with closing(sqlite3.connect(self.folder / "office.sqlite")) as store:
+            [(version,)] = store.execute("PRAGMA user_version")
+        return version
 
     def ask(self, *words: str, status: int = 0, typed: str = "") -> Any:
         """Run a command with `--json`, and return what it prints."""
@@ -102,6 +113,23 @@ class User:
         with (
             patch.dict(os.environ, self._environment, clear=True),
             officer_at_desk(self.folder) as officer,
+        ):
+            yield officer
+
+    @contextmanager
+    def hosted_desk(self, port: int, portal_port: int) -> Generator[Officer]:
+        """Run a hosted desk and its portal in this folder, with a newly invited officer."""
+        url = f"http://localhost:{port}"
+        options = (
+            f"--public-url={url}",
+            f"--listen=127.0.0.1:{port}",
+            f"--portal-url=http://127.0.0.1:{portal_port}",
+            f"--portal-listen=127.0.0.1:{portal_port}",
+        )
+        with (
+            patch.dict(os.environ, self._environment, clear=True),
+            programs.desk(*options, cwd=self.folder),
+            officer_at_hosted_desk(self.ask("desk", "invite", "Ines")["link"]) as officer,
         ):
             yield officer
 

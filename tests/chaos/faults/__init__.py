@@ -58,7 +58,7 @@ def _further_kinds(nodes: int) -> list[Kind[Stage]]:
             "upgrading {target}",
             ("all",),
             seconds=(0.1, 0.5),
-            why_not=former_program.why_not,
+            why_not=lambda: former_program.why_not(former_program.NEWEST_RELEASE),
             is_irreversible=True,
         ),
     ]

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import httpx2
 
+from support.browsers.passkeys import SoftPasskey
 from support.pages.officer import open_desk
 from support.pages.parsing import Form, Given, Reader
 
@@ -85,13 +86,30 @@ class Officer:
         return self.text
 
 
+def browser_at(origin: str) -> httpx2.Client:
+    """Return a browser that is on a page of this origin."""
+    return httpx2.Client(
+        base_url=origin, headers={"Origin": origin}, follow_redirects=True, timeout=60
+    )
+
+
 @contextmanager
 def officer_at_desk(folder: Path) -> Generator[Officer]:
     """Start a desk in the folder, and log in."""
     with open_desk(folder) as link:
         origin, _, secret = link.partition("/#")
-        with httpx2.Client(
-            base_url=origin, headers={"Origin": origin}, follow_redirects=True, timeout=60
-        ) as browser:
+        with browser_at(origin) as browser:
             assert browser.post("/open", data={"secret": secret}).status_code == 200
             yield Officer(browser)
+
+
+@contextmanager
+def officer_at_hosted_desk(link: str) -> Generator[Officer]:
+    """Accept an invitation with a new passkey. The link must name the officer."""
+    origin, _, token = link.partition("/invitation#")
+    with browser_at(origin) as browser:
+        fields = {"token": token}
+        options = browser.post("/invitation/options", data=fields).raise_for_status().json()
+        fields["credential"] = SoftPasskey(origin).create(options)
+        browser.post("/invitation", data=fields).raise_for_status()
+        yield Officer(browser)

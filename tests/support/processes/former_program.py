@@ -16,6 +16,8 @@ from quorate_operations.provision import Plan
 REPOSITORY = Path(__file__).parents[3]
 BEFORE_ROSTERS = "1430a251789300e7ccdfda09a2c8e41b045c91e2"
 """Version 0.1.0, the last commit whose settings files listed the cluster's members."""
+NEWEST_RELEASE = "10084880"
+"""Every test of a rolling upgrade starts from it."""
 _NOT_PROGRAM = (":!tests", ":!docs", ":!benchmarks")
 _GIT = ("git", "-C", str(REPOSITORY))
 

@@ -19,13 +19,13 @@ class MailServer:
     address), RCPT and DATA. After HANG_UP at DATA, the server has kept the mail.
     """
 
-    def __init__(self, port=None, **options):
+    def __init__(self, port=None, host="127.0.0.1", **options):
         self.mails = []
         self.script = defaultdict(list)
         self.port = port or free_ports(1)
-        self.url = f"smtp://127.0.0.1:{self.port}"
+        self.url = f"smtp://{host}:{self.port}"
         self._controller = Controller(
-            self, "127.0.0.1", self.port, server_hostname="mail.test", ready_timeout=60, **options
+            self, host, self.port, server_hostname="mail.test", ready_timeout=60, **options
         )
 
     def __enter__(self):
