@@ -493,8 +493,8 @@ def test_fresh_codes_are_made_once_and_refused_during_another_election(officer, 
     words = ("mail", "invite", "guests", "--fresh-codes", "--yes")
     assert "break the links of more guests" in officer.type(*words, exit_code=6)
     client.annul_election("more guests", reason="In the way")
-    assert "no code is replaced" not in officer.type(*words)
-    assert "no code is replaced now" in officer.type(*words)
+    officer.type(*words)
+    assert "add --again" in officer.type(*words, exit_code=6)
     new = CodeList(Path("letters.csv")).get("Gus").code
     [mail] = server.to("gus@example.org")
     assert f"code={new}" in text_of(mail)

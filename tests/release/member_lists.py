@@ -30,16 +30,21 @@ class Member(NamedTuple):
 
 
 class Layout(NamedTuple):
-    """Each heading with the format of its cells, and the flags that the list needs."""
+    """Each heading with the format of its cells, and the flags that the list needs.
+
+    `answers` are the further flags that it needs today.
+    """
 
     columns: dict[str, str]
     flags: tuple[str, ...] = ()
+    answers: tuple[str, ...] = ()
 
     def has(self, field):
         return any(f".{field}" in cell for cell in self.columns.values())
 
 
 _NAME, _NUMBER, _EMAIL, _VOTES = "{0.name}", "{0.number}", "{0.email}", "{0.votes}"
+_BY_HEADS = ("--map=weight=",)
 LAYOUTS = {
     "names": Layout({"name": _NAME}),
     "numbers": Layout({"Member number": _NUMBER, "Name": _NAME}),
@@ -59,13 +64,17 @@ LAYOUTS = {
     ),
     "French": Layout(
         {"N° adhérent": _NUMBER, "Name": _NAME, "E-mail": _EMAIL}
-        | {"Statut": "Démissionnaire", "Quote-part": _VOTES}
+        | {"Statut": "Démissionnaire", "Quote-part": _VOTES},
+        answers=(*_BY_HEADS, "--keep-former"),
     ),
     "Dutch": Layout(
         {"Lidnummer": _NUMBER, "Naam": _NAME, "Aantal stemmen": _VOTES, "Groep": "senioren"},
         ("--map=name=Naam",),
+        _BY_HEADS,
     ),
-    "owners": Layout({"Unit": _NUMBER, "Name": _NAME, "Share (per 1000)": "{0.votes}0"}),
+    "owners": Layout(
+        {"Unit": _NUMBER, "Name": _NAME, "Share (per 1000)": "{0.votes}0"}, answers=_BY_HEADS
+    ),
     "whole shares": Layout({"Name": _NAME, "Shares": "{0.votes}00"}),
     "mapped": Layout({"Who": _NAME, "Units": _VOTES}, ("--map=name=Who", "--map=weight=Units")),
     "work addresses": Layout({"Name": _NAME, "Work email": _EMAIL}),
@@ -73,7 +82,7 @@ LAYOUTS = {
     "both addresses": Layout({"Name": _NAME, "Supervisor email": "{0.boss}", "Email": _EMAIL}),
     "parts": Layout({"Name": _NAME, "Parts": _VOTES}),
     "user names": Layout({"Name": _NAME, "Username": "{0.account}"}),
-    "unread shares": Layout({"Name": _NAME, "MEA": "{0.votes}2,125"}),
+    "unread shares": Layout({"Name": _NAME, "MEA": "{0.votes}2,125"}, answers=_BY_HEADS),
     "decimal points": Layout({"Name": _NAME, "Shares": "{0.votes}2.5"}, ("--weight-unit=0.1",)),
     "decimal commas": Layout({"Name": _NAME, "MEA": "{0.votes}2,25"}, ("--weight-unit=0.01",)),
     "percentages": Layout({"Name": _NAME, "Shares": "{0.percent}%"}, ("--weight-unit=0.1",)),

@@ -85,17 +85,26 @@ def _replaces_a_name(case):
     }.get(case.change, False)
 
 
+def _is_doubt(case):
+    has_number = _has(case, "number")
+    has_account = _has(case, "account")
+    has_one_detail = has_number != _has(case, "email")
+    return {
+        "a spelling": not has_number,
+        "a surname": has_one_detail or has_account,
+        "a first name": has_one_detail or has_account,
+        "a surname and address": has_number or has_account,
+        "a reused number": has_number,
+        "another number": has_number and has_one_detail,
+    }.get(case.change, False)
+
+
 _RENAMES = ("a spelling", "a surname", "a first name", "a surname and address", "a reused number")
 CORRECTIONS = (
     Correction("may be other people's", RELEASES, lambda case: case.layout == "supervisors"),
     Correction("[half matches]", RELEASES, _half_matches),
     Correction("any new name in a whole list that lacks another", RELEASES, _replaces_a_name),
-    Correction(
-        "A guessed column of accounts renames nobody",
-        [V0_4],
-        lambda case: (case.layout, case.change) == ("user names", "a spelling"),
-        like=V0_3,
-    ),
+    Correction("agrees with a member only in part", RELEASES, _is_doubt),
     Correction(
         "A changed name keeps its code only with the same number",
         [V0_2, V0_3],
@@ -121,6 +130,9 @@ AFTER_AN_UPGRADE = (
         "0.2 stored none",
         [V0_2],
         lambda case: case.is_voting and case.change == "a leaver and a newcomer",
+    ),
+    Correction(
+        "agrees with a member only in part", [V0_2], lambda case: case.change == "a spelling"
     ),
     Correction("[half matches]", [V0_2], lambda case: case.is_voting and case.change in _RENAMES),
     Correction(
@@ -206,7 +218,9 @@ class Replay:
                 f"--cluster={self._cluster}",
                 f"--group={group}",
             )
-            status = self._programs[program].run(folder, "roll", "import", *files, *flags)
+            # With the upgrade steps, today's program reads a list as the releases did.
+            steps = ("--keep-codes", *LAYOUTS[case.layout].answers) if program == TODAY else ()
+            status = self._programs[program].run(folder, "roll", "import", *files, *flags, *steps)
             listed = User(folder).table("codes.csv") if (folder / "codes.csv").exists() else []
             rows = {row["name"]: row for row in listed}
             names = {row["code"]: row.get("display_name") or row["name"] for row in listed}

@@ -110,7 +110,7 @@ class Mailer(Carrier, Reminders, Tracking):
         audience = self._find_voters(client, request, is_whole=True).audience
         with MailQueue.open(self._folder, create=False) as queue:
             plan = self._plan(queue, request, audience)
-        _check_renewal(client, plan)
+        _check_renewal(client, request, plan)
         return plan
 
     def summary(self, client: Client, request: Request) -> Plan:
@@ -124,7 +124,7 @@ class Mailer(Carrier, Reminders, Tracking):
         with MailQueue.open(self._folder, create=False) as queue:
             audience, unseen = Planner(queue, request, subject).summary(book)
             plan = self._plan(queue, request, audience, unseen=unseen)
-        _check_renewal(client, plan)
+        _check_renewal(client, request, plan)
         return plan
 
     def send(  # noqa: PLR0913 - how to send
@@ -579,9 +579,14 @@ def _resume_time(ending: Ending | None, progress: Progress, long_pauses: Iterato
     return 0.0
 
 
-def _check_renewal(client: Client, plan: Plan) -> None:
-    """Raise LocalError if the plan would replace the codes, and that is not possible."""
+def _check_renewal(client: Client, request: Request, plan: Plan) -> None:
+    """Raise LocalError if the request asks for fresh codes, and they cannot be made."""
     if not plan.renews_codes:
+        if request.fresh_codes:
+            raise LocalError(
+                "this mailing has begun, so no code was replaced; to replace them and write to "
+                "everybody once more, add --again; to send only the rest, leave out --fresh-codes"
+            )
         return
     election = plan.audience.election
     if election.codes:

@@ -40,7 +40,8 @@ class Request:
         resend: the login ids of voters who get the mail once more. Nobody else gets any.
         resend_failed: resend also to all whose mail was refused, has bounced or is still unsent.
         words: the subject and text, if not the stored ones. Sending stores them.
-        fresh_codes: replace the voters' codes first, unless this invitation or notice has begun.
+        fresh_codes: replace the voters' codes first. An invitation or notice that has begun
+            refuses that, unless it is sent `again`.
     """
 
     election: str

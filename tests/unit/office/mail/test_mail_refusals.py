@@ -86,12 +86,15 @@ def test_resend_to_somebody_outside_the_audience_is_refused(queue):
     assert refusal_code(planner.compare, audience) == "mail-not-a-recipient"
 
 
-def test_fresh_codes_are_refused_for_an_election_with_its_own_list(monkeypatch, queue):
+@pytest.mark.parametrize(
+    ("is_begun", "advice"), [(False, "send this mail without fresh codes"), (True, "add --again")]
+)
+def test_fresh_codes_are_refused_if_none_would_be_made(monkeypatch, queue, is_begun, advice):
     mailer = Mailer(queue.store.folder, Organisation())
-    plan = Mock(renews_codes=True, audience=Mock(election=replace(BOARD, codes="election")))
+    plan = Mock(renews_codes=not is_begun, audience=Mock(election=replace(BOARD, codes="election")))
     monkeypatch.setattr(mailer, "_find_voters", Mock())
     monkeypatch.setattr(mailer, "_plan", lambda *_: plan)
-    with pytest.raises(LocalError, match="send this mail without fresh codes"):
+    with pytest.raises(LocalError, match=advice):
         mailer.plan(Mock(), Request("board", fresh_codes=True))
 
 
