@@ -180,6 +180,7 @@ CORRECTIONS = {
         {"display_name": "Ada Winter", "member_number": "12", "group": "board", "weight": 2},
     ),
 }
+IN_GATE = {"a yearly list", "a new address", "an unanswered doubt", "a dead member"}
 NOT_AT_EVERY_DOOR = {
     "only_new": "the desk's preview shows who is new",
     "--new": "the same",
@@ -338,7 +339,13 @@ def assert_same(outcomes, row):
     assert outcomes["desk"] == outcomes["python"]
 
 
-@pytest.mark.parametrize("wish", IMPORTS)
+def wishes(rows):
+    """Yield the rows' names. The gate has those whose defaults decide who can vote."""
+    for wish in rows:
+        yield pytest.param(wish, marks=() if wish in IN_GATE else pytest.mark.extended)
+
+
+@pytest.mark.parametrize("wish", list(wishes(IMPORTS)))
 def test_import_has_the_same_outcome_by_every_door(client, doors, found_club, wish):
     outcomes = {}
     for name, door in doors.items():
@@ -348,7 +355,7 @@ def test_import_has_the_same_outcome_by_every_door(client, doors, found_club, wi
     assert_same(outcomes, IMPORTS[wish])
 
 
-@pytest.mark.parametrize("wish", CORRECTIONS)
+@pytest.mark.parametrize("wish", list(wishes(CORRECTIONS)))
 def test_correction_has_the_same_outcome_by_every_door(client, doors, found_club, wish):
     outcomes = {}
     for name, door in doors.items():
@@ -400,7 +407,7 @@ def readdress(client, door, way, name, email):
         door.import_list(Row(text=f"Name,Email\n{name},{email}"))
 
 
-@pytest.mark.parametrize("kind", ["election", "lasting"])
+@pytest.mark.parametrize("kind", ["election", pytest.param("lasting", marks=pytest.mark.extended)])
 def test_new_address_moves_the_vote_to_the_right_mailbox(client, doors, found_club, kind):
     ways = ["edit", "import", "return by hand", "return in a list"]
     cases = [(door, way) for door in doors.values() for way in ways]
