@@ -435,11 +435,6 @@ def send(  # noqa: PLR0913 - the options
         plan = mailer.summary(client, request) if request.resend else mailer.plan(client, request)
         _print_warnings(mailer, plan)
         mail.warn_of_suspect_sender(plan.audience.election.name, request.kind, plan.counts)
-        if request.fresh_codes and not plan.renews_codes:
-            console.print_note(
-                "warning: this mailing has begun, so no code is replaced now; to replace the codes "
-                "and write to everybody once more, add --again"
-            )
         document = _plan_json(plan, request.kind)
         preview = [f"Subject: {plan.preview.subject}", "", *plan.preview.text.splitlines(), ""]
         if dry_run:
