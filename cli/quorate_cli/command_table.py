@@ -143,7 +143,9 @@ ROLES = {
         ),
         "secret": CommandEntry("secret", "app", "Rotate the secret that signs login tokens."),
         "clock": CommandEntry("clock", "app", "Set the cluster's clock back after a wrong time."),
-        "backup": CommandEntry("backup", "backup", "Back up a running cluster to a file."),
+        "backup": CommandEntry(
+            "backup", "backup", "Back up a running cluster to an encrypted file."
+        ),
         "backups": CommandEntry(
             "backups", "app", "Make, list and check scheduled, encrypted backups."
         ),

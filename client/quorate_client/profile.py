@@ -17,6 +17,10 @@ _MISSING_FILE = "no such file; `quorate init` makes a cluster"
 FILE_NAME = "cluster.toml"
 FORMER_CAS = "former-cas.pem"
 """The cluster's earlier CAs. They verify old signatures, never a server."""
+BACKUP_KEY = "backup.key"
+"""The private key that opens backups."""
+BACKUP_RECIPIENT = "backup.pub"
+"""Its public key. Each node's folder has a copy."""
 _CLUSTER_ID = re.compile("[0-9a-f]{32}")
 OfficerRole = Literal["registrar", "operator"]
 OFFICER_ROLES: tuple[OfficerRole, ...] = ("registrar", "operator")
@@ -65,6 +69,7 @@ class Profile:
         former_ids: the ids that the cluster had before it was recovered.
         former_cas: the content of `former-cas.pem`.
         restored_from: the ids of the clusters from whose backups this one descends.
+        folder: the folder that it was loaded from.
     """
 
     nodes: tuple[Node, ...]
@@ -76,6 +81,7 @@ class Profile:
     former_ids: tuple[str, ...] = ()
     former_cas: bytes = b""
     restored_from: tuple[str, ...] = ()
+    folder: Path | None = field(default=None, compare=False)
 
     @property
     def all_cas(self) -> bytes:
@@ -160,6 +166,7 @@ def _parse_profile(table: Mapping[str, object], path: Path) -> Profile:
         officers={} if lab else _parse_officers(table.get("officers", {}), path),
         former_ids=_parse_ids(table, "former_ids", path),
         restored_from=_parse_ids(table, "restored_from", path),
+        folder=path.parent,
         former_cas=_read_ca(former_cas_file) if not lab and former_cas_file.exists() else b"",
     )
 

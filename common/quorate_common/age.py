@@ -8,7 +8,7 @@ import atexit
 import io
 import re
 import secrets
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Generator, Sequence
 from contextlib import closing
 from dataclasses import dataclass, field
 from queue import SimpleQueue
@@ -123,7 +123,7 @@ def encrypt(recipient: Recipient, plaintext: bytes) -> bytes:
     return pyrage.encrypt(plaintext, [_to_pyrage_recipient(recipient)])
 
 
-def decrypt(identity: Identity, file: IO[bytes]) -> Iterator[bytes]:
+def decrypt(identity: Identity, file: IO[bytes]) -> Generator[bytes]:
     """Yield a file's plaintext in chunks. It is complete only if the iteration ends normally."""
     data = file.read(MAX_HEADER_BYTES)
     if not data.startswith(MAGIC):

@@ -218,7 +218,8 @@ class _Node:
             self._clock.reading_us,
         )
         node_info = NodeInfo(config.name, lambda: self._certificates.current.authorities)
-        backups = ScheduledBackups(config.data_dir, config.backup_recipient)
+        given = config.model_dump_json(exclude_unset=True, exclude_none=True).encode()
+        backups = ScheduledBackups(config.data_dir, config.backup_recipient, given)
         return SealedServices(
             self._replica,
             rpc,

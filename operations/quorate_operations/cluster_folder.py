@@ -14,7 +14,10 @@ from typing import Any
 import tomli_w
 
 from quorate_client import LocalError, Profile
+from quorate_client.backups.cluster_files import WEB_SETTINGS as WEB_SETTINGS  # noqa: PLC0414
 from quorate_client.files.io import read_file
+from quorate_client.profile import BACKUP_KEY as BACKUP_KEY  # noqa: PLC0414
+from quorate_client.profile import BACKUP_RECIPIENT as BACKUP_RECIPIENT  # noqa: PLC0414
 from quorate_common.address import parse_address
 from quorate_common.files.locking import lock_descriptor
 from quorate_common.files.parsing import parse_json, parse_toml
@@ -22,7 +25,6 @@ from quorate_common.files.reading import read_bytes
 from quorate_common.files.staging import NewContent, replace_together, staging_folder
 
 PROFILE = "cluster.toml"
-WEB_SETTINGS = "web.toml"
 LAN_SETTINGS = "web-lan.toml"
 """The settings of the web server for a hall. Each `quorate start --lan` rewrites them."""
 OFF_SITE = "off-site"
@@ -33,10 +35,6 @@ NODES = "nodes"
 ARCHIVES = "archives"
 FORMER = "former"
 """Holds the folders of removed and replaced nodes."""
-BACKUP_KEY = "backup.key"
-"""The private key that opens scheduled backups."""
-BACKUP_RECIPIENT = "backup.pub"
-"""Its public key. Each node's folder has a copy."""
 RECOVERY_FILE = "quorate-recovery.txt"
 """The encrypted keys of a server. Root puts it into the desk's cluster folder, for download."""
 

@@ -5,7 +5,8 @@ Rule 2: processes that a killed `start` left behind are stopped, never adopted.
 Rule 3: the desk's link holds its secret. It passes through a private file, and never through a
 command line or a log.
 Rule 4: certificates are renewed before anything connects, because they may have expired.
-Rule 5: no off-site target stops a start. A new one that fails its check replaces no other.
+Rule 5: no off-site target stops a start by failing, and a new one that fails replaces no other.
+Only a new one that keeps deleted backups is refused.
 Rule 6: everything stops once the officer's folder is moved, deleted, replaced or mounted over.
 """
 
@@ -25,7 +26,7 @@ from quorate_office.folder_pins import pinning, pins_of
 from quorate_office.lan import LAN_URL_FILE, lan_url
 from quorate_office.portal import RUNNING_FILE
 from quorate_operations.backups.keys import ensure_backup_key
-from quorate_operations.backups.off_site import check_target
+from quorate_operations.backups.off_site import KeepsVersionsError, check_target
 from quorate_operations.backups.schedule import Schedule
 from quorate_operations.backups.scheduler import BackupMade, CopyFailed, CopyMade, Scheduler
 from quorate_operations.backups.target import Target
@@ -156,8 +157,9 @@ def change_off_site(workspace: Workspace, value: str) -> list[str]:
         target = Target.parse(value)
         key = workspace.cluster / BACKUP_KEY
         try:
-            if caveat := check_target(target, workspace.backups):
-                notes.append(f"{caveat}.")
+            check_target(target, workspace.backups)
+        except KeepsVersionsError:
+            raise
         except LocalError as error:
             if former:
                 return [f"The new off-site target does not work, so the former stays: {error}"]

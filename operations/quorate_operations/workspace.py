@@ -19,6 +19,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from quorate_client import LocalError, Profile
+from quorate_client.backups.cluster_files import REGISTRAR, SITE
 from quorate_client.files.io import read_file, write_file
 from quorate_common.address import format_address, is_local_url, parse_address
 from quorate_common.files.parsing import decode_text, parse_toml
@@ -27,7 +28,7 @@ from quorate_office.lan import LAN_URL_FILE
 from quorate_office.letters.mailing import parse_root_url
 from quorate_office.organisation.settings import FILE_NAME as ORGANISATION
 from quorate_office.organisation.settings import Organisation, change_settings
-from quorate_operations.backups.desk import DESK, REGISTRAR, SITE_SETTINGS
+from quorate_operations.backups.desk import DESK
 from quorate_operations.backups.folder import DEFAULT_NAME
 from quorate_operations.cluster_folder import (
     LAN_SETTINGS,
@@ -241,8 +242,8 @@ def restored_web_settings(archived: Mapping[str, bytes], plan: Plan) -> bytes | 
 
     Backups of version 0.3 lack it. There, the port follows from the nodes' block (rule 2).
     """
-    if SITE_SETTINGS in archived:
-        return archived[SITE_SETTINGS]
+    if SITE + WEB_SETTINGS in archived:
+        return archived[SITE + WEB_SETTINGS]
     try:
         first_node = parse_toml(decode_text(archived[REGISTRAR + PROFILE]))["nodes"][0]
         _, client_port = parse_address(first_node["client"])

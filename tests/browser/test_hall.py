@@ -66,7 +66,7 @@ def address():
 def hall(tmp_path, address):
     """Start it, and return its `opened` event and its log."""
     log, port = tmp_path / "start.log", str(free_ports(PORT_COUNT))
-    flags = ["--lan-address", address, "--port", port, "--no-browser", "--json"]
+    flags = ["--lan-address", address, "--port", port, "--no-browser", "--json", "--yes"]
     process = programs.start("quorate", "start", tmp_path, *flags, log=log)
     try:
         eventually(lambda: '"opened"' in log.read_text() or process.poll(), "it has started")
@@ -90,8 +90,8 @@ def test_a_phone_votes_in_the_open_and_no_secret_vote_opens(chromium, hall, addr
     for port in (urlsplit(here).port, urlsplit(site).port + 1):  # the desk, and a node
         with pytest.raises(ConnectionRefusedError):
             socket.create_connection((address, port))
-    again = quorate("start --lan --no-browser")
-    assert all(words in again for words in (site, "█", "codes and choices", "need HTTPS"))
+    again = quorate("start --lan --no-browser --yes")
+    assert all(words in again for words in (site, "█"))
 
     (tmp_path / "members.csv").write_text("name,group\nAnn,members\nBen,members\nCyn,members\n")
     (tmp_path / "agm.toml").write_text(MEETING)

@@ -20,6 +20,7 @@ from quorate_client import Client, SealedStage
 from quorate_counting import Question
 from quorate_proto.signing.encoding import to_json
 from quorate_record.voters.ballot_file import BallotFile
+from support.nodes.backup_files import decrypted
 from support.nodes.cluster import LocalCluster, eventually
 from support.sealed.on_nodes import TRUSTEES, Announced, announce, opened
 from support.services.monitoring import get
@@ -101,7 +102,7 @@ def files(folder: Path) -> Iterator[bytes]:
 
 def places(cluster: LocalCluster, backup: Path) -> Iterator[tuple[str, Iterator[bytes]]]:
     """Yield everything that can be searched, and what it is."""
-    yield "the backup", iter([backup.read_bytes()])
+    yield "the backup", iter([decrypted(backup, cluster.folder)])
     for name, process in cluster.processes.items():
         yield f"the folder of {name}", files(cluster.folder / "nodes" / name)
         yield f"the log of {name}", iter([cluster.log(name).read_bytes()])

@@ -202,8 +202,8 @@ def test_a_secret_vote_leaves_no_ballot_on_any_disk_though_a_node_was_down(
     assert client.list_attendance("agm") == []
     assert "proxies have been deleted" in officer.type("meeting", "minutes", "agm")
     assert "deleted, so not checked" in officer.type("meeting", "audit", "agm")
-    client.backup("after.backup")
-    assert not any(each in Path("after.backup").read_bytes() for each in traces)
+    backup = client.backup("after.backup")
+    assert not any(each in backup.content for each in traces)
 
 
 def test_a_retention_period_deletes_on_time_in_an_idle_cluster(client, officer, ada):

@@ -1,5 +1,6 @@
 """`quorate roll erase` and the desk on real nodes: afterwards no file has the name."""
 
+import os
 import re
 import shutil
 import sqlite3
@@ -25,6 +26,7 @@ from quorate_client import (
 from quorate_office.mail.locking import sender_lock
 from quorate_office.roll.credentials import CodeList
 from quorate_record.formats.definition import format_fingerprint
+from support.nodes.backup_files import decrypted
 from support.nodes.cluster import LocalCluster, eventually
 from support.pages.officer import open_desk
 from support.processes.cli_user import Desk
@@ -168,6 +170,8 @@ def test_no_disk_file_or_later_backup_has_an_erased_member(cluster, client, offi
     assert not files_with(cluster.folder, *traces)
 
     officer.type("backup", "after.qbackup")
+    backup = Path("after.qbackup")
+    backup.write_bytes(decrypted(backup, Path(os.environ["QUORATE_CLUSTER"])))
     assert files_with(Path(), *traces) == {"members.csv"}
     assert files_with(Path(), "Bob Stays") >= {
         *("after.qbackup", "letters.csv", "copy of codes.bak", "roll.csv", "office.sqlite"),

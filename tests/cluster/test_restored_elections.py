@@ -44,6 +44,7 @@ from quorate_record.trustees.files import Draft
 from support import second_reader
 from support.browsers.web_app import web_app
 from support.clubs import entries
+from support.nodes.backup_files import write_unencrypted
 from support.nodes.cluster import LocalCluster, eventually
 from support.pages.scriptless_officer import officer_at_desk
 from support.sealed.hall import Hall, enroll
@@ -138,7 +139,7 @@ def old(tmp_path_factory):
         open_layers(client, held["published"])
         set_peers(client, "published", SealedStage.COUNTED)
         assert client.submit_action_once(*publication(client.get_sealed_election("published")))
-        backups, plain = back_up(folder), client.backup(folder / "plain.backup").path
+        backups, plain = back_up(folder), write_unencrypted(client, folder / "plain.backup")
         records = {name: record(client, name) for name in (*held, vote)}
 
         client.set_creator_groups(["staff"])  # a row that the backup lacks
@@ -314,7 +315,7 @@ def test_a_record_that_contradicts_the_backup_is_refused(old, tmp_path):
         assert client.resume_election("later final", record=None)
         assert client.submit_action_once(*opening_extension(e, 99))
         assert record(client, "later final") != old.records["later final"]
-        backup = client.backup(tmp_path / "backup").path
+        backup = write_unencrypted(client, tmp_path / "backup")
     with restored(backup, tmp_path / "again", nodes=1) as client:
         with pytest.raises(InvalidRequest, match="contradicts the backup"):
             client.resume_election("later final", record=old.newer["later final"])

@@ -20,19 +20,20 @@ from quorate_client import (
     SealedStage,
     VoterKey,
 )
+from quorate_client.backups.archive import read_archive
+from quorate_client.backups.keys import load_identity
 from quorate_common import age
 from quorate_counting import Question
 from quorate_counting.definition import Definition
 from quorate_office import sharing
 from quorate_office.checks.backup_status import BackupStatus
-from quorate_operations.backups.archive import read_archive
 from quorate_operations.backups.folder import INCOMING, list_backups
-from quorate_operations.backups.keys import load_identity
 from quorate_operations.backups.maker import BackupMade
 from quorate_operations.cluster_folder import lock_folder
 from quorate_operations.doctor import CHECKS
 from quorate_operations.doctor.model import load_target
 from quorate_operations.recovery.recover import restore
+from support.nodes.backup_files import write_unencrypted
 from support.nodes.cluster import TIMEOUT_S, LocalCluster, eventually
 from support.nodes.membership_changes import GrowingCluster
 from support.nodes.scheduler import scheduled
@@ -298,9 +299,11 @@ def test_a_backup_without_the_desks_folder_brings_back_a_shared_desk(tmp_path, c
 
         run("roll", "import", tmp_path / "members.csv", "--codes", desk / "letters.csv")
         run("backups", "run", backups, "--once")
-        run("backup", tmp_path / "plain.backup")
+        with Client(old.folder) as client:
+            write_unencrypted(client, tmp_path / "plain.backup")
         run("backups", "restore-desk", backups, tmp_path / "desk2", "--key", key)
-        assert [file.name for file in (tmp_path / "desk2").iterdir()] == [sharing.KEY_FILE]
+        written = {file.name for file in (tmp_path / "desk2").iterdir()}
+        assert written == {sharing.KEY_FILE, "registrar"}
         assert '"current"' in run("desk", "status", "--folder", tmp_path / "desk2", "--json")
         wrong = (tmp_path / "plain.backup", tmp_path / "no", "--key", tmp_path / "former.key")
         assert "no key that was given" in run("backups", "restore-desk", *wrong, status=6)

@@ -25,8 +25,8 @@ from lifecycle.results import (
     words_of,
 )
 from quorate_client import VoterKey
+from quorate_client.backups.keys import load_identity
 from quorate_common import age
-from quorate_operations.backups.keys import load_identity
 from quorate_proto.signing.encoding import to_base64
 from quorate_record.formats.definition import format_fingerprint
 from support import second_reader

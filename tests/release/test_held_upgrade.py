@@ -88,7 +88,9 @@ def digests(user: User) -> set[str]:
 
 def restore(user: User, backup: str, folder: str, status: int = 0) -> None:
     ports = ("--client-port", str(free_ports(403)))
-    user.run("restore", backup, folder, "--lab", *ports, status=status)
+    user.run(
+        "restore", backup, folder, "--key", "cluster/backup.key", "--lab", *ports, status=status
+    )
 
 
 @pytest.mark.extended

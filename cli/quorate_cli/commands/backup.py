@@ -1,8 +1,9 @@
 """`quorate backup` and `restore`: save a cluster's state, and create a new cluster from it.
 
-`backups.py` has the scheduled, encrypted backups, which `restore` reads too.
+`backups.py` makes the same kind of backup on a schedule.
 """
 
+import os
 from pathlib import Path
 from typing import Annotated
 
@@ -10,6 +11,8 @@ import typer
 
 from quorate_cli.linux_only import require_linux
 from quorate_cli.options.backups import (
+    ClusterKeyOption,
+    DeskFolderOption,
     MoreTimeOption,
     backup_source,
     parse_more_time,
@@ -28,11 +31,14 @@ from quorate_cli.options.cluster_plan import (
     plan_from_options,
 )
 from quorate_cli.options.common import (
+    CLUSTER_VARIABLE,
+    DEFAULT_FOLDER,
     JsonOption,
     NewFolderArgument,
     Settings,
     file_argument,
     file_option,
+    folder_of,
     with_settings,
 )
 from quorate_cli.output import console
@@ -46,14 +52,15 @@ from quorate_cli.output.backups import (
     desk_lines,
     restored_lines,
     sealed_lines,
+    settings_lines,
 )
 from quorate_cli.output.new_cluster import new_cluster_json, new_cluster_lines
 from quorate_cli.output.progress import download_progress
-from quorate_client import LocalError, Profile
-from quorate_client.files.backup import read_backup
-from quorate_operations.backups.archive import is_encrypted
-from quorate_operations.backups.keys import load_identity
-from quorate_operations.backups.source import Source, open_backup
+from quorate_client import Profile
+from quorate_client.backups.keys import load_identity
+from quorate_operations.backups.desk import desk_files, find_desk_folder
+from quorate_operations.backups.source import Source, clusters_at_hand, find_key, open_backup
+from quorate_operations.cluster_folder import BACKUP_KEY, BACKUP_RECIPIENT
 from quorate_operations.provision import Ports
 from quorate_operations.recovery import recover as recovery
 from quorate_operations.recovery.recover import Restored, changes_since
@@ -74,38 +81,61 @@ def backup(
             help="Verify an existing backup and show its contents, instead of making one.",
         ),
     ] = False,
+    key: ClusterKeyOption = None,
+    desk_folder: DeskFolderOption = None,
 ) -> None:
-    """Back up a running cluster to a file.
+    """Back up a running cluster to an encrypted file.
 
-    For the operator. The backup holds the roll, all elections, who has voted and every tally,
-    including those of open elections. Protect it as you protect the nodes' disks. It holds no
-    private keys. A shared desk's data is in it, which backup.key opens.
+    For the operator. The file is like a scheduled backup (see `quorate backups`), and only the
+    cluster's backup.key opens it. It holds everything acknowledged before it started, the keys and
+    settings that a restore needs, and the desk's files.
 
-    It includes everything acknowledged before it started. The file is written completely or not at
-    all, and replaces an older backup. For scheduled, encrypted backups, see `quorate backups`.
+    The file is written completely or not at all, and replaces an older backup of this cluster.
 
     Example: quorate backup monday.backup
 
     Example: quorate backup monday.backup --check
     """
     if check:
-        _check_backup(file, as_json=settings.json)
+        key = key or find_key(file, clusters_at_hand([file], _old_cluster(settings.cluster)))
+        _check_backup(file, key, as_json=settings.json)
         return
+    desk_folder = desk_folder or find_desk_folder(settings.profile().folder)
+    files = () if desk_folder is None else desk_files(desk_folder)
     with download_progress(shown=not settings.json) as progress, settings.client() as client:
-        new_backup = client.backup(file, progress=progress)
+        new_backup = client.backup(file, progress=progress, files=files)
+    if lacking := sorted(set(new_backup.header.members) - set(new_backup.receipt_keys)):
+        console.warn(
+            f"the backup lacks the receipt key of {', '.join(lacking)}: a node must answer, and"
+            f" have this cluster's {BACKUP_RECIPIENT} beside its node.toml"
+        )
+    document = {
+        **backup_json(new_backup),
+        "receipt_keys": list(new_backup.receipt_keys),
+        "desk_folder": None if desk_folder is None else str(desk_folder.absolute()),
+    }
     lines = backup_lines(new_backup, f"written: {file}")
-    console.print_result(backup_json(new_backup), *lines, as_json=settings.json)
+    if desk_folder is not None:
+        lines.append(f"with the desk's files from {desk_folder.absolute()}")
+    lines.append(f"only {BACKUP_KEY} opens it, so keep a copy of that key on another machine")
+    console.print_result(document, *lines, as_json=settings.json)
 
 
-def _check_backup(file: Path, *, as_json: bool) -> None:
+def _check_backup(file: Path, key: Path | None, *, as_json: bool) -> None:
     require_linux("backup --check")  # only the node's code can read the state, and it needs Linux
-    if is_encrypted(file):
-        raise LocalError(f"{file}: check scheduled backups with `quorate backups check FOLDER`")
-    stored_backup = read_backup(file)
+    stored_backup = open_backup(file, None if key is None else load_identity(key)).backup
     contents = summarize_backup(stored_backup)
     document = {**backup_json(stored_backup), **contents_json(contents)}
-    lines = [*backup_lines(stored_backup, f"{file} is intact"), *contents_lines(contents)]
+    lines = [
+        *backup_lines(stored_backup, f"{stored_backup.path} is intact"),
+        *contents_lines(contents),
+    ]
     console.print_result(document, *lines, as_json=as_json)
+
+
+def _old_cluster(named: Path | None) -> Path:
+    """Return the folder that was named, or else the one that other commands would use."""
+    return folder_of(named or Path(os.environ.get(CLUSTER_VARIABLE) or DEFAULT_FOLDER))
 
 
 def restore(  # noqa: PLR0913  one argument per option
@@ -116,7 +146,11 @@ def restore(  # noqa: PLR0913  one argument per option
     *,
     key: Annotated[
         Path | None,
-        file_option("--key", "The backup.key that opens a scheduled backup. The cluster keeps it."),
+        file_option(
+            "--key",
+            "The backup.key that opens the backup. The new cluster keeps it. Default: the old "
+            "cluster's, if its folder is ./cluster, or lies beside FILE or DIR.",
+        ),
     ] = None,
     desk_folder: Annotated[
         Path | None, file_option("--desk-folder", "Restore the desk's files to this folder.", "DIR")
@@ -150,8 +184,8 @@ def restore(  # noqa: PLR0913  one argument per option
 ) -> None:
     """Create a new cluster from a backup.
 
-    The new cluster has the same roll, elections and results, but a new identity. Voters need its
-    cluster.toml and ca.pem, and keep their keys. Changes made after the backup are lost. A sealed
+    The new cluster has the same roll, elections, results and settings, but a new identity. Voters
+    need its cluster.toml and ca.pem, and keep their keys. Later changes are lost. A sealed
     election whose voting had ended keeps its ballots and result, and waits for `quorate election
     resume`. One that was still open is annulled, by you if the backup is from before version 0.3.
     So is one that waited for paper ballots.
@@ -175,6 +209,7 @@ def restore(  # noqa: PLR0913  one argument per option
         desk_folder=desk_folder,
         registrar=registrar,
         more_time=extra_time,
+        old_folder=_old_cluster(compare),
     )
     if not as_json:
         console.warn(*plan.warnings, *cut_short_warnings(restored))
@@ -188,6 +223,7 @@ def restore(  # noqa: PLR0913  one argument per option
         *sealed_lines(restored),
         *desk_lines(restored, desk_folder),
         *data_loss_lines(restored.backup, lost),
+        *settings_lines(restored),
         *new_cluster_lines(directory, plan, restored.cluster, desk_folder),
     ]
     console.print_result(document, *lines, as_json=as_json)
@@ -195,6 +231,7 @@ def restore(  # noqa: PLR0913  one argument per option
 
 def _compare_with_old_cluster(source: Source, key: Path | None, folder: Path) -> StateDifference:
     """Return what the running cluster of `folder` has, and the backup lacks."""
+    key = key or find_key(source, [folder_of(folder)])
     identity = None if key is None else load_identity(key)
     stored_backup = open_backup(source, identity).backup
     return changes_since(stored_backup, summarize_backup(stored_backup), Profile.load(folder))

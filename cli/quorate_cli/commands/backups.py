@@ -1,7 +1,7 @@
 """`quorate backups`: scheduled, encrypted backups.
 
 Each is encrypted to the cluster's backup.pub, and only backup.key opens it. Besides the cluster's
-state, it holds the nodes' receipt keys, and a desk's files if that was asked for.
+state, it holds the nodes' receipt keys and settings, the registrar's key and a desk's files.
 """
 
 import asyncio
@@ -17,6 +17,7 @@ import typer
 
 from quorate_cli.options.backups import (
     ClusterKeyOption,
+    DeskFolderOption,
     backup_source,
     receipt_keys_for,
     source_argument,
@@ -36,14 +37,16 @@ from quorate_cli.output.backups import contents_json, contents_lines, pluralize,
 from quorate_cli.output.times import format_iso, format_time
 from quorate_cli.output.tolerant_console import TolerantConsole
 from quorate_client import LocalError, Profile, QuorateError, event_loop
+from quorate_client.backups.archive import Archive
+from quorate_client.backups.cluster_files import REGISTRAR
+from quorate_client.backups.keys import load_identity
 from quorate_client.validation import format_duration, parse_duration
 from quorate_common.output_queue import queue_output
 from quorate_office.sharing import KEY_FILE
-from quorate_operations.backups.archive import Archive
 from quorate_operations.backups.check import check_backups
-from quorate_operations.backups.desk import DESK, REGISTRAR
+from quorate_operations.backups.desk import DESK, find_desk_folder
 from quorate_operations.backups.folder import StoredBackup
-from quorate_operations.backups.keys import ensure_backup_key, load_identity
+from quorate_operations.backups.keys import ensure_backup_key
 from quorate_operations.backups.off_site import check_target, noted_problem
 from quorate_operations.backups.schedule import (
     MAX_INTERVAL,
@@ -106,15 +109,7 @@ def run(  # noqa: PLR0913  one argument per option
             "--recipient", "The public key to encrypt to. Default: the cluster's backup.pub."
         ),
     ] = None,
-    desk_folder: Annotated[
-        Path | None,
-        file_option(
-            "--desk-folder",
-            "Also back up this desk's codes, addresses, settings and accounts, and the registrar's "
-            "key. The key that opens an election is never included.",
-            "DIR",
-        ),
-    ] = None,
+    desk_folder: DeskFolderOption = None,
     desk_cluster: Annotated[
         Path | None,
         file_option(
@@ -142,7 +137,7 @@ def run(  # noqa: PLR0913  one argument per option
 
     With QUORATE_BACKUP_OFF_SITE in the environment, backups are also copied to that target.
 
-    Example: quorate backups run backups --desk-folder desk
+    Example: quorate backups run backups
     """
     cluster = _cluster_folder(settings)
     defaults = Schedule()
@@ -152,7 +147,7 @@ def run(  # noqa: PLR0913  one argument per option
         defaults,
         every=_parse_duration(every, "--every", MAX_INTERVAL) or defaults.every,
         keep=_parse_duration(keep, "--keep", MAX_KEEP) or defaults.keep,
-        desk_folder=desk_folder or defaults.desk_folder,
+        desk_folder=desk_folder or defaults.desk_folder or find_desk_folder(cluster),
         desk_cluster=desk_cluster or defaults.desk_cluster,
     )
     if schedule.desk_cluster is not None and schedule.desk_folder is None:
@@ -378,8 +373,7 @@ def check_target_command(*, as_json: JsonOption = False) -> None:
     Example: quorate backups check-target
     """
     target = ask_target()
-    if caveat := check_target(target):
-        raise LocalError(caveat)
+    check_target(target)
     line = f"{target} works: a file was written, read back and deleted"
     console.print_result({"ok": True, "target": str(target)}, line, as_json=as_json)
 
@@ -441,7 +435,7 @@ def restore_desk(
 ) -> None:
     """Restore the desk's files and the registrar's key, for a cluster that still runs.
 
-    A shared desk comes back from any node's backup. If the backup was made with --desk-folder,
+    A shared desk comes back from any node's backup. If the backup has the registrar's key,
     DIR/registrar is a cluster folder for the desk. If the cluster is lost too, use `quorate restore
     --desk-folder`.
 

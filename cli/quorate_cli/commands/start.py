@@ -17,6 +17,7 @@ from quorate_cli.options.common import (
     with_settings,
 )
 from quorate_cli.options.off_site import ask_target
+from quorate_cli.options.prompts import confirm, in_terminal
 from quorate_cli.output.supervisor_events import to_json
 from quorate_cli.output.tolerant_console import TolerantConsole
 from quorate_client import LocalError, Profile
@@ -35,9 +36,8 @@ _ROUTINE = (Started, Ready, Leading, Stopping)
 """The supervisor's events that are not printed, because an officer need not know of them."""
 _QR_STYLE = "#000000 on #ffffff"  # black on white, whatever the terminal's colours
 _PLAIN_HTTP = (
-    "The connection is not encrypted (HTTP). Anybody on this network can read and change",
-    "members' codes and choices, and vote with a code that they have read.",
-    "Secret votes need HTTPS: add --certificate and --key. See docs/operations/hall.md.",
+    "Without a certificate, anybody on this network can read and change members' codes and "
+    "choices, and no secret vote can open."
 )
 
 
@@ -70,11 +70,8 @@ class _Printer:
         for line in _address_lines(event):
             self._console.print_line(line)
 
-        warnings = list(event.notes)
-        if event.lan and event.site.startswith("http://"):
-            warnings = [*_PLAIN_HTTP, *warnings]
-        if warnings:
-            for line in (*warnings, ""):
+        if event.notes:
+            for line in (*event.notes, ""):
                 self._console.print_line(line, "yellow")
 
         if event.already_running:
@@ -121,6 +118,15 @@ def _check_public_url(text: str | None) -> str | None:
         return None
     with as_usage_error():
         return parse_public_url(text)
+
+
+def _confirm_plain_http(*, yes: bool) -> None:
+    """Ask whether a hall's site may do without HTTPS. Few halls have a certificate."""
+    if not yes and not in_terminal():
+        raise typer.BadParameter(
+            f"{_PLAIN_HTTP} For HTTPS, add --certificate FILE --key FILE; to do without, add --yes"
+        )
+    confirm(f"{_PLAIN_HTTP} Go on without one?", yes=yes)
 
 
 def _parse_off_site(text: str | None) -> str | None:
@@ -173,7 +179,7 @@ def start(  # noqa: PLR0913, PLR0917 - one for each option
         typer.Option(
             "--lan",
             help="This time, also serve the voting site to phones on the local network. Without "
-            "--certificate it is not encrypted. See docs/operations/hall.md.",
+            "--certificate it is not encrypted, and asks first. See docs/operations/hall.md.",
         ),
     ] = False,
     lan_address: Annotated[
@@ -225,6 +231,9 @@ def start(  # noqa: PLR0913, PLR0917 - one for each option
     browser: Annotated[
         bool, typer.Option("--browser/--no-browser", help="Open the desk in your browser.")
     ] = True,
+    yes: Annotated[
+        bool, typer.Option("--yes", help="With --lan: do without a certificate, and do not ask.")
+    ] = False,
 ) -> None:
     """Start here: run Quorate on this machine, and open your desk.
 
@@ -248,6 +257,8 @@ def start(  # noqa: PLR0913, PLR0917 - one for each option
         raise typer.BadParameter("for HTTPS in a hall, give all of --lan, --certificate and --key")
     if lan_options and public_url:
         raise typer.BadParameter("give --lan for a hall or --public-url for the internet, not both")
+    if lan_options and not tls_files:
+        _confirm_plain_http(yes=yes)
 
     if folder is None and (settings.cluster or os.environ.get(CLUSTER_VARIABLE)):
         folder = settings.folder()

@@ -1,4 +1,4 @@
-"""Options of the commands that read scheduled backups.
+"""Options of the commands that make or read backups.
 
 Backups are in a local folder, or at an off-site target: a URL that may contain a password. To keep
 that off the command line, users write the word `off-site` (`LABEL`) in place of a folder.
@@ -44,6 +44,16 @@ BackupsOption = Annotated[
 ClusterKeyOption = Annotated[
     Path | None,
     file_option("--key", "The key that opens the backups. Default: the cluster's backup.key."),
+]
+DeskFolderOption = Annotated[
+    Path | None,
+    file_option(
+        "--desk-folder",
+        "The desk whose codes, addresses, settings and accounts to back up. The key that opens an "
+        "election is never included. Default: this folder or the one around the cluster's, if it "
+        "is a desk's.",
+        "DIR",
+    ),
 ]
 MoreTimeOption = Annotated[
     str | None,

@@ -154,7 +154,7 @@ def sealed_lines(restored: Restored) -> list[str]:
         for name in restored.held
     ]
     lines += [
-        f"{name} cannot be counted here: that needs a scheduled backup, and as many nodes as before"
+        f"{name} cannot be counted here: that needs the receipt keys, and as many nodes as before"
         for name in restored.uncountable
     ]
     if restored.held:
@@ -199,11 +199,17 @@ def data_loss_lines(backup: Backup, lost: StateDifference | None) -> list[str]:
         *lines,
         "in running elections, repeat later corrections: codes that were replaced work again",
         "where paper ballots are allowed, compare `quorate paper marks` with the return slips now",
-        "the nodes' settings are new: set yours again, such as course_login = false",
         "voters need the new cluster.toml and ca.pem, and keep their keys",
         "web servers need both files too, and take them without a restart",
         "if the old cluster still runs, stop it: otherwise people can vote in both",
     ]
+
+
+def settings_lines(restored: Restored) -> list[str]:
+    """Return a line if the old nodes' settings are not known, as after an older backup."""
+    if restored.settings.nodes:
+        return []
+    return ["the backup lacks the nodes' settings: set yours again, such as course_login = false"]
 
 
 def _loss_summary(backup: Backup, lost: StateDifference | None) -> str:

@@ -45,7 +45,7 @@ def _key_lines(plan: Plan, *, is_for_start: bool) -> list[str]:
     else:
         ca_advice = "move it to a safe place away from the nodes"
     lines.append(f"ca.key signs new certificates: {ca_advice}")
-    lines.append("backup.key opens the scheduled backups: keep a copy of it on another machine")
+    lines.append("backup.key opens the backups: keep a copy of it on another machine")
     return lines
 
 

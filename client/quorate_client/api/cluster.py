@@ -1,13 +1,15 @@
 """Operators' calls: membership changes and backups. A member here is a node of the cluster."""
 
+import asyncio
 import os
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from datetime import timedelta
 from typing import Literal, TypeVar
 
 from quorate_client import validation
 from quorate_client.api.status import StatusApi
-from quorate_client.files.backup import Backup, BackupEncoder, BackupWriter
+from quorate_client.files.backup import Backup, BackupEncoder, MemoryEncoder
+from quorate_client.files.output import BACKUP, check_output
 from quorate_client.models import (
     PutMember,
     PutMemberOutcome,
@@ -137,24 +139,36 @@ class ClusterApi(StatusApi):
         return RemovedMember(outcome, response.members, response.reason)
 
     async def backup(
-        self, file: str | os.PathLike[str], *, progress: Callable[[int], None] | None = None
+        self,
+        file: str | os.PathLike[str],
+        *,
+        progress: Callable[[int], None] | None = None,
+        files: Iterable[tuple[str, bytes]] = (),
     ) -> Backup:
-        """Write a backup of the whole cluster to a file, atomically (operator).
+        """Write an encrypted backup of the whole cluster to a file, atomically (operator).
+
+        Only the cluster's `backup.key` opens it. It has the nodes' receipt keys and settings, and
+        the registrar's key if the profile has that. `files` are the names and contents of further
+        members of the archive: `quorate backup` adds the desk's.
 
         `progress` receives the number of bytes so far, which drops if the download restarts at
         another node. The client's `timeout_s` limits the time without progress.
         """
+        from quorate_client.backups.single import write_backup  # noqa: PLC0415 - loads pyrage
+
         path = validation.path(file, "file")
         self._check_open()
-        self._routes.officers("operator")  # fail without the certificate, before creating a file
-        with BackupWriter(path, self._profile.former_ids) as writer:
-            await self.stream_backup(writer, progress=progress)
-            return writer.finish()
+        check_output(path, BACKUP)
+        encoder = MemoryEncoder()
+        await self.stream_backup(encoder, progress=progress)
+        offers = await self.get_receipt_keys()
+        backup = encoder.finish(path)
+        return await asyncio.to_thread(write_backup, backup, self._profile, offers, files)
 
     async def stream_backup(
         self, encoder: BackupEncoder, *, progress: Callable[[int], None] | None = None
     ) -> None:
-        """Like `backup`, but pass the verified parts to `encoder` instead of a file (operator)."""
+        """Pass the cluster's state to `encoder`, in verified parts and unencrypted (operator)."""
         self._check_open()
 
         def on_part(part: GetBackupResponse) -> bool:
@@ -184,7 +198,7 @@ class ClusterApi(StatusApi):
         )
 
     async def get_receipt_keys(self) -> Sequence[GetReceiptKeyResponse]:
-        """Return the receipt key of each node that answers, in name order (operator).
+        """Return the receipt key and settings of each node that answers, in name order (operator).
 
         A node encrypts its key to the public key in its own `backup.pub`.
         """

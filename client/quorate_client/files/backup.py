@@ -1,6 +1,9 @@
-"""The backup file: its format, reader and writer.
+"""The cluster's state in a backup: its format, reader and encoder.
 
-The parts of the file, in order. Numbers are little-endian.
+It is one member of the encrypted archive of `backups.archive`. Up to version 0.7 it was also a
+file of its own, which is still read.
+
+The parts, in order. Numbers are little-endian.
 
     magic            8 bytes
     format version   u32
@@ -12,17 +15,14 @@ The parts of the file, in order. Numbers are little-endian.
     state length     u64
     checksum         the SHA-256 of everything before it
 
-Rule 1. It is written atomically, with mode 0600, because it shows who has voted.
-Rule 2. It replaces only an older backup of the same cluster. A recovered cluster counts as the
-        same, despite its new id.
-Rule 3. No content is trusted before the checksum is verified.
+No content is trusted before the checksum is verified.
 """
 
 import io
 import os
 import re
 from abc import ABC, abstractmethod
-from collections.abc import Collection, Iterator
+from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from hashlib import sha256
 from pathlib import Path
@@ -32,7 +32,7 @@ from typing import BinaryIO
 from google.protobuf.message import DecodeError
 
 from quorate_client.errors import LocalError
-from quorate_client.files.io import Download, read_error, write_error
+from quorate_client.files.io import read_error
 from quorate_proto.v1.backup_pb2 import BackupEnd, BackupHeader
 
 FORMAT_VERSION = 2
@@ -61,17 +61,26 @@ class Backup:
     """The offset of the state in the file. The side files follow it."""
     files_bytes: int = 0
     content: bytes | None = field(default=None, repr=False)
-    """The whole backup, if it was decrypted from `path` into memory."""
+    """The whole backup, unencrypted, if `path` is encrypted."""
+    receipt_keys: tuple[str, ...] = field(default=(), compare=False)
+    """The nodes whose receipt keys `Client.backup` has put into the file."""
 
     def _open(self) -> BinaryIO:
         return self.path.open("rb") if self.content is None else io.BytesIO(self.content)
 
     def state(self) -> Iterator[bytes]:
         """Yield the state stream in chunks. Raises LocalError."""
+        return self._chunks(self.begins_at, self.state_bytes)
+
+    def packed_files(self) -> Iterator[bytes]:
+        """Yield the side files in chunks, as a node sends them. Raises LocalError."""
+        return self._chunks(self.begins_at + self.state_bytes, self.files_bytes)
+
+    def _chunks(self, offset: int, size: int) -> Iterator[bytes]:
         try:
             with self._open() as file:
-                file.seek(self.begins_at)
-                yield from _read_chunks(file, self.state_bytes)
+                file.seek(offset)
+                yield from _read_chunks(file, size)
         except OSError as error:
             raise read_error(self.path, error) from error
 
@@ -111,7 +120,7 @@ def parse_backup(path: Path, content: bytes) -> Backup:
 
 
 def _read_and_verify(path: Path, file: BinaryIO) -> Backup:
-    """Check a backup's lengths and its checksum, and only then parse its header (rule 3)."""
+    """Check a backup's lengths and its checksum, and only then parse its header."""
     total_bytes = file.seek(0, os.SEEK_END)
     file.seek(0)
     prefix = file.read(PREFIX.size)
@@ -208,7 +217,6 @@ class BackupEncoder(ABC):
         self.header = header
         encoded_header = header.SerializeToString()
         self._emit(PREFIX.pack(MAGIC, FORMAT_VERSION, len(encoded_header)) + encoded_header)
-        self._begins_at = PREFIX.size + len(encoded_header)
 
     def add(self, chunk: bytes) -> None:
         """Write the next chunk of the state."""
@@ -243,73 +251,27 @@ class BackupEncoder(ABC):
         self._files_hash = sha256()
         self._state_bytes = 0
         self._files_bytes = 0
-        self._begins_at = 0
 
     def _emit(self, data: bytes) -> None:
         self._checksum.update(data)
         self._output(data)
 
 
-class BackupWriter(BackupEncoder, Download):
-    """A context manager that writes a backup. An unfinished backup leaves no file.
+class MemoryEncoder(BackupEncoder):
+    """An encoder that keeps the backup in memory, since no plaintext may reach a disk."""
 
-    `former_ids` are the cluster's earlier ids. Raises LocalError if `path` cannot be written, or
-    exists and is not a backup.
-    """
+    def __init__(self) -> None:
+        super().__init__()
+        self._content = io.BytesIO()
 
-    def __init__(self, path: Path, former_ids: Collection[str] = ()) -> None:
-        self._former_ids = former_ids
-        self._replaced_cluster_id = _read_replaced_cluster_id(path)
-        BackupEncoder.__init__(self)
-        Download.__init__(self, path)
-
-    def finish(self) -> Backup:
-        """Sync the file and rename it into place. Raises LocalError."""
+    def finish(self, path: Path) -> Backup:
+        """Return the complete backup, under the name `path`."""
         self._end()
-        self._commit()
-        return Backup(
-            path=self._path,
-            header=self.header,
-            state_bytes=self._state_bytes,
-            sha256=self._state_hash.digest(),
-            begins_at=self._begins_at,
-            files_bytes=self._files_bytes,
-        )
+        return parse_backup(path, self._content.getvalue())
 
     def _start(self, header: BackupHeader) -> None:
-        old_id = self._replaced_cluster_id
-        is_same_cluster = old_id == header.cluster_id or old_id in self._former_ids
-        if old_id is not None and not is_same_cluster:  # rule 2
-            raise LocalError(
-                f"{self._path}: exists and is a backup of another cluster, {old_id}; name"
-                " another file"
-            )
-        self._restart()
+        del header
+        self._content = io.BytesIO()
 
     def _output(self, data: bytes) -> None:
-        self._write(data)
-
-
-def _read_replaced_cluster_id(path: Path) -> str | None:
-    """Return the cluster id of the backup at `path`; None if it is absent or damaged.
-
-    Raises LocalError if the file is not a backup.
-    """
-    try:
-        if not path.exists():
-            return None
-        if not path.is_file():
-            raise LocalError(f"{path}: exists and is not a regular file; name another")
-        with path.open("rb") as file:
-            prefix = file.read(PREFIX.size)
-            if prefix and not prefix.startswith(MAGIC):  # an empty file may be replaced
-                raise LocalError(f"{path}: exists and is not a backup; name another file")
-            if len(prefix) < PREFIX.size:
-                return None
-            _, _, header_bytes = PREFIX.unpack(prefix)
-            encoded_header = file.read(min(header_bytes, MAX_HEADER_BYTES))
-            return BackupHeader.FromString(encoded_header).cluster_id
-    except DecodeError:
-        return None
-    except OSError as error:
-        raise write_error(path, error) from error
+        self._content.write(data)

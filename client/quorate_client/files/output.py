@@ -60,6 +60,7 @@ MINUTES = FileKind(
     "a meeting's minutes",
     (_PAGE + rb'.*?<article class="certificate minutes">', rb'\{\n  "meeting": .*\n  "officers": '),
 )
+BACKUP = FileKind("a backup", (rb"age-encryption\.org/v1\n", rb"QUORBACK"))
 RECORD = FileKind("an election's record", (_ARCHIVE + rb'[^\0]*"name":"definition\.json"',))
 OPENING = FileKind("a trustee's opened ballots", (_ARCHIVE + rb'[^\0]*"files":\[\{"name":"layer-',))
 EXCHANGED = FileKind(

@@ -43,9 +43,13 @@ class _ReceivedReport(NamedTuple):
 
 
 class ScheduledBackups:
-    """The backup settings and records of the node whose data folder is `data_dir`."""
+    """The backup settings and records of the node whose data folder is `data_dir`.
 
-    def __init__(self, data_dir: Path, recipient_file: Path) -> None:
+    `settings` are the node's own as JSON, which backups keep for a restore.
+    """
+
+    def __init__(self, data_dir: Path, recipient_file: Path, settings: bytes = b"") -> None:
+        self.settings = settings
         self._data_dir = data_dir
         self._recipient_file = recipient_file
         self._last_file = data_dir / receipt_key.FOLDER / LAST_BACKUP

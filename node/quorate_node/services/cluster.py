@@ -241,11 +241,13 @@ class BackupService(backup_pb2_grpc.BackupServiceServicer):
     async def GetReceiptKey(
         self, request: backup_pb2.GetReceiptKeyRequest, context: Context
     ) -> backup_pb2.GetReceiptKeyResponse:
-        """Return this node's public receipt key, and the private one encrypted for backups."""
+        """Return this node's settings, its public receipt key, and the private one encrypted."""
         self._officers.check(context, OPERATOR)
         reporter = self._reporter
         reply = backup_pb2.GetReceiptKeyResponse(
-            node_name=reporter.name, receipt_key=reporter.receipt_key
+            node_name=reporter.name,
+            receipt_key=reporter.receipt_key,
+            settings=self._scheduled.settings,
         )
         if (recipient := self._scheduled.recipient()) is not None:
             try:

@@ -12,8 +12,8 @@ from enum import Enum, auto
 from pathlib import Path
 
 from quorate_client import LocalError
-from quorate_client.files.backup import MAGIC
 from quorate_client.files.io import read_file
+from quorate_client.files.output import BACKUP
 from quorate_counting.formats.table import read_tables
 from quorate_counting.formats.text import InputError
 from quorate_office.erasure.own_files import HEAD_BYTES, Traces
@@ -29,6 +29,8 @@ _TABLES = frozenset({".csv", ".tsv", ".xlsx", ".xls", ".ods"})
 _PACKED = frozenset({".pdf", ".doc", ".docx", ".odt", ".zip", ".gz", ".tgz", ".7z", ".tar"})
 """Kinds of files whose text a search of their bytes would not find."""
 _DATABASES = {name + end for name in (STORE_FILE, QUEUE_FILE) for end in ("", "-wal", "-shm")}
+_SCHEDULED_SUFFIX = ".zip.age"
+"""Scheduled backups are pruned in time, and are reported together."""
 _SQLITE = b"SQLite format 3"
 _UTF_16 = (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
 _ESCAPE = re.compile(r"(?<!\\)\\+(?:u(?P<code>[0-9a-fA-F]{4})|[nrt])")
@@ -143,8 +145,8 @@ def _search_store(folder: Path, search: NameSearch) -> Iterator[tuple[Path, Find
 
 
 def _search_file(path: Path, head: bytes, search: NameSearch) -> Finding | None:
-    if head.startswith(MAGIC):
-        return Finding.BACKUP
+    if BACKUP.matches(head):
+        return None if path.name.endswith(_SCHEDULED_SUFFIX) else Finding.BACKUP
     if search.is_in(path.name):
         return Finding.MENTION
     if path.suffix.lower() in _PACKED:

@@ -6,10 +6,10 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 from quorate_client import LocalError
+from quorate_client.backups.archive import Archive, read_archive
 from quorate_client.validation import format_duration
 from quorate_common import age
 from quorate_office.checks.backup_status import max_age
-from quorate_operations.backups.archive import Archive, read_archive
 from quorate_operations.backups.folder import StoredBackup
 from quorate_operations.backups.receipt_keys import decrypt_key
 from quorate_operations.backups.schedule import Schedule, load_schedule

@@ -1,4 +1,4 @@
-"""The desk's folder and the registrar's key in scheduled backups.
+"""The desk's folder in backups.
 
 `quorate_office.folder_backup` decides what a backup has of the folder.
 """
@@ -7,30 +7,18 @@ from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from pathlib import Path, PurePosixPath
 
-from quorate_client import LocalError, Profile
+from quorate_client import LocalError
+from quorate_client.backups.cluster_files import REGISTRAR, REGISTRAR_FILES
 from quorate_client.files.io import read_file, write_file
-from quorate_client.keys import FORMER_REGISTRAR_KEY
-from quorate_client.profile import FORMER_CAS
 from quorate_common import age
 from quorate_common.files.staging import PRIVATE_FOLDER
+from quorate_office.checks.on_demand import is_officers_folder
 from quorate_office.folder_backup import backup_files, is_backed_up, store_in_the_way
 from quorate_office.sharing import KEY_FILE, recover_handover
-from quorate_operations.cluster_folder import PROFILE, WEB_SETTINGS, file_errors, to_toml
+from quorate_operations.cluster_folder import file_errors
 
-# The folders in an archive.
 DESK = "desk/"
-REGISTRAR = "registrar/"
-
-SITE_SETTINGS = f"site/{WEB_SETTINGS}"
-"""The voting site's settings in an archive. Mailed links depend on its address."""
-_REGISTRAR_FILES = (
-    PROFILE,
-    "ca.pem",
-    FORMER_CAS,
-    "registrar.pem",
-    "registrar.key",
-    FORMER_REGISTRAR_KEY,
-)
+"""The desk's folder in an archive."""
 
 
 def desk_files(folder: Path) -> Iterator[tuple[str, bytes]]:
@@ -41,51 +29,22 @@ def desk_files(folder: Path) -> Iterator[tuple[str, bytes]]:
             yield DESK + name, content
 
 
-def registrar_files(profile: Profile) -> Iterator[tuple[str, bytes]]:
-    """Yield a folder with only the registrar's credentials, if there are any. Raises LocalError."""
-    registrar = profile.officers.get("registrar")
-    if registrar is None or profile.ca is None or not registrar.key.exists():
-        return
-    table = {
-        "cluster_id": profile.cluster_id,
-        "former_ids": list(profile.former_ids),
-        "ca": "ca.pem",
-        "nodes": _node_entries(profile),
-        "officers": {"registrar": {"certificate": "registrar.pem", "key": "registrar.key"}},
-    }
-    former_key = registrar.key.with_name(FORMER_REGISTRAR_KEY)
-    contents = {
-        PROFILE: to_toml(table),
-        "ca.pem": profile.ca,
-        FORMER_CAS: profile.former_cas,
-        "registrar.pem": read_file(registrar.certificate),
-        "registrar.key": read_file(registrar.key),
-        FORMER_REGISTRAR_KEY: read_file(former_key) if former_key.exists() else b"",
-    }
-    for name in _REGISTRAR_FILES:
-        if contents[name]:
-            yield REGISTRAR + name, contents[name]
-
-
-def _node_entries(profile: Profile) -> list[dict[str, str]]:
-    """Return the nodes' addresses as `cluster.toml` lists them."""
-    entries = []
-    for node in profile.nodes:
-        entry = {"name": node.name, "client": node.client}
-        if node.officer:
-            entry["officer"] = node.officer
-        entries.append(entry)
-    return entries
-
-
-def has_desk(archived: Mapping[str, bytes]) -> bool:
-    """Return whether an archive has files from a desk's folder, or the registrar's key."""
-    return any(name.startswith((DESK, REGISTRAR)) for name in archived)
-
-
 def has_desk_folder(archived: Mapping[str, bytes]) -> bool:
     """Return whether an archive has files from a desk's folder."""
     return any(name.startswith(DESK) for name in archived)
+
+
+def find_desk_folder(cluster: Path | None) -> Path | None:
+    """Return the officer's folder that belongs in a backup: this one, or the one around `cluster`.
+
+    Other commands take the current folder for the officer's too.
+    """
+    candidates = [Path()] if cluster is None else [Path(), cluster.absolute().parent]
+    for folder in candidates:
+        with suppress(PermissionError):  # as in root's home, while root acts as the backups' user
+            if is_officers_folder(folder):
+                return folder
+    return None
 
 
 def office_files(recovery_key: bytes, identity: age.Identity | None) -> dict[str, bytes]:
@@ -114,7 +73,7 @@ def files_to_restore(
     }
     other_store = store_in_the_way(folder, files)
     if with_registrar:
-        for name in _REGISTRAR_FILES:
+        for name in REGISTRAR_FILES:
             if REGISTRAR + name in archived:
                 files[folder / REGISTRAR / name] = archived[REGISTRAR + name]
     differing = (path for path, content in files.items() if _differs(path, content))

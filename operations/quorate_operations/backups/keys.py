@@ -1,8 +1,9 @@
-"""The key pair of scheduled backups: `backup.key` opens them, and `backup.pub` encrypts them."""
+"""Making the key pair of backups, for a cluster that has none."""
 
 from pathlib import Path
 
 from quorate_client import LocalError, Profile
+from quorate_client.backups.keys import load_identity, load_recipient
 from quorate_client.files.io import read_file
 from quorate_common import age
 from quorate_common.files.staging import NewContent
@@ -13,26 +14,6 @@ from quorate_operations.cluster_folder import (
     lock_folder,
     replace_files,
 )
-
-
-def load_recipient(file: Path) -> age.Recipient:
-    """Read a public key. Raises LocalError."""
-    content = read_file(file, missing="no such file; `quorate backups keygen` makes it")
-    try:
-        recipient = age.Recipient.parse(content)
-        age.encrypt(recipient, b"")  # refuses a weak key
-    except age.AgeError as error:
-        raise LocalError(f"{file}: {error}; name the cluster's {BACKUP_RECIPIENT}") from None
-    return recipient
-
-
-def load_identity(file: Path) -> age.Identity:
-    """Read a private key. Raises LocalError."""
-    content = read_file(file, missing=f"no such file; name the cluster's {BACKUP_KEY} with --key")
-    try:
-        return age.Identity.parse(content)
-    except age.AgeError as error:
-        raise LocalError(f"{file}: {error}; name the cluster's {BACKUP_KEY}") from None
 
 
 def ensure_backup_key(directory: Path) -> list[Path]:

@@ -9,23 +9,25 @@ import asyncio
 import os
 from collections.abc import AsyncGenerator, Iterator, Sequence
 from contextlib import asynccontextmanager, suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from pathlib import Path
 
 from quorate_client import AsyncClient, Client, LocalError, Profile, QuorateError
-from quorate_client.files.io import read_file
-from quorate_common import age
-from quorate_common.files.locking import lock_descriptor
-from quorate_common.files.staging import PRIVATE_FOLDER
-from quorate_office.sealed.unfinished import unfinished_sealed_elections
-from quorate_operations.backups.archive import (
+from quorate_client.backups.archive import (
     ArchiveEncoder,
     ArchiveWriter,
     EncryptedKey,
     pack_files,
+    reported_settings,
 )
-from quorate_operations.backups.desk import SITE_SETTINGS, desk_files, registrar_files
+from quorate_client.backups.cluster_files import registrar_files, site_files
+from quorate_client.backups.keys import load_recipient
+from quorate_common import age
+from quorate_common.files.locking import lock_descriptor
+from quorate_common.files.staging import PRIVATE_FOLDER
+from quorate_office.sealed.unfinished import unfinished_sealed_elections
+from quorate_operations.backups.desk import desk_files
 from quorate_operations.backups.folder import (
     INCOMING,
     StoredBackup,
@@ -33,16 +35,15 @@ from quorate_operations.backups.folder import (
     list_backups,
     remove_unfinished,
 )
-from quorate_operations.backups.keys import load_recipient
 from quorate_operations.backups.off_site import LABEL
 from quorate_operations.backups.pruning import expired, inherited
 from quorate_operations.backups.receipt_keys import former_keys, merge_keys
 from quorate_operations.backups.schedule import Schedule, load_schedule, save_schedule
 from quorate_operations.cluster_folder import (
     BACKUP_RECIPIENT,
-    WEB_SETTINGS,
     file_errors,
 )
+from quorate_proto.v1.backup_pb2 import GetReceiptKeyResponse
 from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse, NodeStatus
 
 SETTLED_TIMEOUT_S = 2.0
@@ -120,12 +121,13 @@ class BackupMaker:
         nodes = await cluster.survey_nodes()
         async with _locked(folder):
             remove_unfinished(folder)
-            keys = await self._gather_keys(cluster, nodes, recipient)
+            offers = await cluster.client.get_receipt_keys()
+            keys = await self._gather_keys(cluster, nodes, offers, recipient)
             with ArchiveWriter(folder / INCOMING, recipient) as writer:
-                sha256 = await self._fill(writer, cluster, keys)
+                sha256 = await self._fill(writer, cluster, keys, offers)
             new = accept_incoming(folder, writer.header, sha256, datetime.now(UTC))
             deleted = self._prune(new, cluster, is_settled=is_settled)
-            save_schedule(folder, self.schedule, keys)
+            save_schedule(folder, self._lasting_schedule(), keys)
         usable = [key for key in keys if key.recipient == str(recipient)]
         await cluster.client.record_backup(self.schedule.every, [key.public_key for key in usable])
         warnings = (*_missing_keys(nodes, usable), *self._missing_registrar(cluster.profile))
@@ -141,9 +143,10 @@ class BackupMaker:
         recipient = load_recipient(self.recipient_file)
         now = datetime.now(UTC)
         nodes = await cluster.survey_nodes()
-        keys = await self._gather_keys(cluster, nodes, recipient)
+        offers = await cluster.client.get_receipt_keys()
+        keys = await self._gather_keys(cluster, nodes, offers, recipient)
         with ArchiveEncoder(recipient) as encoder:
-            sha256 = await self._fill(encoder, cluster, keys)
+            sha256 = await self._fill(encoder, cluster, keys, offers)
         backup = StoredBackup.named(LABEL, encoder.header, sha256, now, interim=True)
         return backup, bytes(encoder.content)
 
@@ -152,15 +155,24 @@ class BackupMaker:
         return pack_files(self._officers_files(profile), load_recipient(self.recipient_file))
 
     async def _fill(
-        self, encoder: ArchiveEncoder, cluster: Connection, keys: Sequence[EncryptedKey]
+        self,
+        encoder: ArchiveEncoder,
+        cluster: Connection,
+        keys: Sequence[EncryptedKey],
+        offers: Sequence[GetReceiptKeyResponse],
     ) -> str:
         """Stream the cluster's state into `encoder`, add the rest, and return the SHA-256."""
         await cluster.client.stream_backup(encoder)
         ids = (*cluster.own_ids, *cluster.restored_from)
-        return encoder.finish(ids, keys, self._officers_files(cluster.profile))
+        files = self._officers_files(cluster.profile)
+        return encoder.finish(ids, keys, files, reported_settings(offers))
 
     async def _gather_keys(
-        self, cluster: Connection, nodes: Sequence[NodeStatus], recipient: age.Recipient
+        self,
+        cluster: Connection,
+        nodes: Sequence[NodeStatus],
+        offers: Sequence[GetReceiptKeyResponse],
+        recipient: age.Recipient,
     ) -> list[EncryptedKey]:
         """Return the keys for a backup, by the rules in `receipt_keys`."""
         cluster_id = cluster.status.cluster_id
@@ -168,16 +180,12 @@ class BackupMaker:
         _, cached = load_schedule(self.folder)
         earlier = [key for key in cached if key.cluster_id in cluster.own_ids]
         fetched = []
-        for offer in await cluster.client.get_receipt_keys():
+        for offer in offers:
             if offer.recipient != str(recipient):
                 continue
             if in_use.get(offer.node_name) != offer.receipt_key:
                 continue
-            fetched.append(
-                EncryptedKey(
-                    cluster_id, offer.node_name, offer.receipt_key, offer.recipient, offer.encrypted
-                )
-            )
+            fetched.append(EncryptedKey.of(cluster_id, offer))
         keys = merge_keys(earlier, fetched)
         former = former_keys(keys, in_use.values())
         if not former:
@@ -185,18 +193,24 @@ class BackupMaker:
         needed = await asyncio.to_thread(_keys_of_unfinished_elections, cluster.profile)
         return [key for key in keys if key not in former or key.public_key in needed]
 
+    def _lasting_schedule(self) -> Schedule:
+        """Return the schedule to remember. A `keep` that leaves no earlier backup is a one-off."""
+        if self.schedule.keep >= self.schedule.every:
+            return self.schedule
+        former, _ = load_schedule(self.folder)
+        return replace(self.schedule, keep=former.keep)
+
     def _desk_profile(self, default: Profile) -> Profile:
         """Return the profile that has the registrar's key."""
         desk_cluster = self.schedule.desk_cluster
         return default if desk_cluster is None else Profile.load(desk_cluster)
 
     def _officers_files(self, profile: Profile) -> Iterator[tuple[str, bytes]]:
-        """Yield the names and contents of the desk's files, if the schedule includes them."""
+        """Yield the names and contents of the files that a backup has beside the state."""
         if self.schedule.desk_folder is not None:
             yield from desk_files(self.schedule.desk_folder)
-            yield from registrar_files(self._desk_profile(profile))
-            if (self.cluster / WEB_SETTINGS).is_file():
-                yield SITE_SETTINGS, read_file(self.cluster / WEB_SETTINGS)
+        yield from registrar_files(self._desk_profile(profile))
+        yield from site_files(profile)
 
     def _missing_registrar(self, profile: Profile) -> Iterator[str]:
         """Yield a warning if the backup should have the registrar's key, and lacks it."""

@@ -92,10 +92,14 @@ async def upload(rclone: Rclone, name: str, content: bytes, uploader: str) -> No
     await rclone.rename(part, name, len(content))
 
 
-def check_target(target: Target, backups: Path | None = None) -> str:
+class KeepsVersionsError(LocalError):
+    """A target works, but keeps the backups that are deleted there."""
+
+
+def check_target(target: Target, backups: Path | None = None) -> None:
     """Write, read, rename and delete a file at a target. Raises LocalError if that fails.
 
-    Returns what to do if the target keeps the deleted file, and otherwise "".
+    Raises KeepsVersionsError if the target keeps the deleted file, unless its URL accepts that.
     A host key is pinned for the scheduler of the folder `backups`, or else for this user.
     """
 
@@ -108,15 +112,13 @@ def check_target(target: Target, backups: Path | None = None) -> str:
 
     pins = backups / STATE if backups else _host_key_folder()
     keeps_deleted = asyncio.run(check(Rclone(target, pins)))
-    if not keeps_deleted:
-        return ""
-    return (
-        f"{target} takes backups, but keeps old versions of deleted files. Erased members stay"
-        " there, and two backups of an open ordinary ballot can reveal a vote. Turn off the"
-        " bucket's versioning, and delete the old versions. Backblaze B2 cannot turn it off: use"
-        " another provider, or set the lifecycle to 'Keep only the last version', which still"
-        " keeps them for a day"
-    )
+    if keeps_deleted and not target.may_keep_versions:
+        raise KeepsVersionsError(
+            f"{target} keeps old versions of deleted files. Erased members would stay there, and"
+            " two backups of an open ordinary ballot can reveal a vote. Turn off the bucket's"
+            " versioning, and delete the old versions. Backblaze B2 keeps them for at least a day."
+            " To accept that, give the target as a URL with the option ?versioned=yes"
+        )
 
 
 def note_problem(backups: Path, problem: str) -> None:

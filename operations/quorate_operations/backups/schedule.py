@@ -13,10 +13,10 @@ from datetime import timedelta
 from pathlib import Path
 
 from quorate_client import LocalError
+from quorate_client.backups.archive import EncryptedKey
 from quorate_client.files.io import read_file, write_file
 from quorate_common.files.parsing import parse_json
 from quorate_common.files.reading import MIB
-from quorate_operations.backups.archive import EncryptedKey
 
 FILE_NAME = "quorate-schedule.json"
 ID_FILE = "quorate-scheduler.id"

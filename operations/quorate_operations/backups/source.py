@@ -1,17 +1,22 @@
-"""Opening the backup that an operator names: a plain file, a scheduled one, or their folder."""
+"""Opening the backup that an operator names: one file, or the newest in a folder.
 
-from collections.abc import Sequence
+Up to version 0.7, `quorate backup` wrote only the state, unencrypted. Such files are read too.
+"""
+
+from collections.abc import Iterable, Sequence
+from contextlib import closing, suppress
 from dataclasses import replace
 from pathlib import Path
 
 from quorate_client import LocalError
+from quorate_client.backups.archive import Archive, is_encrypted, read_archive, unpack_files
+from quorate_client.backups.keys import load_identity
 from quorate_client.files.backup import read_backup
 from quorate_common import age
-from quorate_operations.backups.archive import Archive, is_encrypted, read_archive, unpack_files
-from quorate_operations.backups.desk import DESK, has_desk, has_desk_folder, office_files
+from quorate_operations.backups.desk import DESK, has_desk_folder, office_files
 from quorate_operations.backups.folder import StoredBackup, find_backups
 from quorate_operations.backups.off_site import OffSiteFolder
-from quorate_operations.cluster_folder import BACKUP_KEY
+from quorate_operations.cluster_folder import BACKUP_KEY, PROFILE
 
 Source = Path | OffSiteFolder
 
@@ -95,6 +100,31 @@ def _open_newest(source: Source, identity: age.Identity | None) -> Archive:
     return archive
 
 
+def clusters_at_hand(paths: Iterable[Source], *named: Path | None) -> list[Path]:
+    """Return the folders that may be a backup's cluster: the `named`, and those beside `paths`."""
+    folders = [folder for folder in named if folder is not None]
+    for path in paths:
+        if isinstance(path, Path):
+            folders += sorted(profile.parent for profile in path.parent.glob(f"*/{PROFILE}"))
+    return list(dict.fromkeys(folders))
+
+
+def find_key(source: Source, clusters: Iterable[Path]) -> Path | None:
+    """Return the first of these clusters' keys that opens a backup on this machine, if any does."""
+    if not isinstance(source, Path):
+        return None
+    stored = find_backups(source) if source.is_dir() else []
+    file = stored[0].path if stored else source
+    if not is_encrypted(file):
+        return None
+    for cluster in clusters:
+        with suppress(LocalError, OSError, age.AgeError), file.open("rb") as stream:
+            with closing(age.decrypt(load_identity(cluster / BACKUP_KEY), stream)) as chunks:
+                next(chunks)  # another key fails at the header
+            return cluster / BACKUP_KEY
+    return None
+
+
 def _require_key(identity: age.Identity | None, file: Path) -> age.Identity:
     if identity is None:
         raise LocalError(f"{file} is encrypted; name the cluster's {BACKUP_KEY} with --key")
@@ -132,7 +162,7 @@ def _nearest_with_desk(
     archive: Archive, source: Source, identity: age.Identity | None
 ) -> Archive | None:
     """Return `archive` if it has the desk's files, or else the newest archive that has them."""
-    if has_desk(archive.files):
+    if has_desk_folder(archive.files):
         return archive
     if identity is None or is_file(source):
         return None
@@ -148,6 +178,6 @@ def _nearest_with_desk(
             continue
         tried_folders.add(backup.path.parent)
         other = read_archive(backup.path, identity)
-        if has_desk(other.files):
+        if has_desk_folder(other.files):
             return other
     return None

@@ -23,8 +23,8 @@ MAX_LENGTH = 16 * KIB
 OWN_REMOTE = "rclone"
 """The scheme of a remote in the operator's own rclone configuration."""
 _OPTIONS = {  # the options after the ? that each scheme takes
-    "s3": ("region",),
-    "s3+http": ("region", "plaintext"),
+    "s3": ("region", "versioned"),
+    "s3+http": ("region", "plaintext", "versioned"),
     "sftp": ("key", "known_hosts"),
     "webdav": (),
     "webdav+http": ("plaintext",),
@@ -70,7 +70,9 @@ class Target:
             raise _invalid(f"must be one line of at most {MAX_LENGTH} printable characters")
         scheme, _, rest = value.partition(":")
         if scheme == OWN_REMOTE and _REMOTE.fullmatch(rest):
-            return cls(value, scheme, rest)
+            remote = rest.removesuffix("?versioned=yes")  # any other ? belongs to the folder
+            options = {} if remote == rest else {"versioned": "yes"}
+            return cls(value, scheme, remote, options=options)
         if scheme not in _OPTIONS or not rest.startswith("//"):
             raise _invalid(f"has an unknown form; {_FORMS}")
         servers = list(_SERVER.finditer(rest))
@@ -149,6 +151,11 @@ class Target:
     def is_plaintext(self) -> bool:
         """Whether it is reached by HTTP without TLS."""
         return self.scheme.endswith("+http")
+
+    @property
+    def may_keep_versions(self) -> bool:
+        """Whether the operator has accepted that it keeps old versions of deleted files."""
+        return self.options.get("versioned") == "yes"
 
     @property
     def address(self) -> str:

@@ -19,11 +19,12 @@ Rule 7: certificates that are due are renewed in the vault and in every copy.
 Rule 8: the profiles and the nodes' settings record whether the volumes are a lab's. That never
 changes, because anyone could have written to a lab, and a lab would expose real ballots.
 Rule 9: a new installation has the portal unless `.env` switches it off. One that an earlier release
-made has none until `.env` switches it on.
+made has none until `.env` switches it on, and nor has one that was restored from a backup without.
 Rule 10: a hold on an upgrade is also in the vault, so that a refilled volume gets it. It is also
 beside the profiles of the officers and the desk, so that their store is safe while no node answers.
 """
 
+import json
 import shutil
 import subprocess
 from collections.abc import Collection, Generator, Iterable, Sequence
@@ -33,6 +34,7 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 from quorate_client import LocalError, Profile
+from quorate_client.backups.cluster_files import SERVER_SETTINGS
 from quorate_client.files.io import read_toml
 from quorate_client.keys import FORMER_REGISTRAR_KEY
 from quorate_client.profile import FORMER_CAS
@@ -68,6 +70,7 @@ from quorate_operations.pki.due import renew_due
 from quorate_operations.processes.process_table import replace_command
 from quorate_operations.provision import PROFILE, Plan, provision
 from quorate_operations.provision.layout import container_web_settings
+from quorate_operations.recovery.former_settings import SITE_PORTAL
 from quorate_operations.recovery.recover import Restored, restore
 from quorate_operations.upgrade_hold import release_hold, set_hold
 
@@ -76,6 +79,8 @@ NODE = "node"
 """The folder names inside the volumes: NODE in a node's volume, CLUSTER in most others."""
 _PORTAL_BY_DEFAULT = "portal-by-default"
 """An empty file in the web volume of an installation that began with the portal (rule 9)."""
+_WITHOUT_PORTAL = "restored-without-portal"
+"""An empty file in the vault, if the installation of the restored backup had no portal."""
 _GUIDE = "docs/operations/compose-server.md"
 
 
@@ -113,7 +118,7 @@ class Volumes:
             except LocalError as error:  # the present certificates may be valid for months
                 messages = [f"the certificates could not be renewed: {error}"]
             is_new = not any(self._cluster_id_in(name) for name in names)
-            if is_new and self.web is not None:
+            if is_new and self.web is not None and not (self.vault / _WITHOUT_PORTAL).exists():
                 (self.web / _PORTAL_BY_DEFAULT).touch()
             messages += self._fill(plan, names, replaced)
             messages += self._fill_registrar()
@@ -191,7 +196,7 @@ class Volumes:
                     " was changed. `docker compose down --volumes` deletes that cluster and its"
                     " backups, so copy those off this machine first"
                 )
-            return restore(
+            restored = restore(
                 backup,
                 self.vault / CLUSTER,
                 plan,
@@ -199,6 +204,9 @@ class Volumes:
                 desk_folder=self.officers,
                 more_time=more_time,
             )
+            if restored.settings.had_portal is False:
+                (self.vault / _WITHOUT_PORTAL).touch()
+            return restored
 
     @contextmanager
     def _locked(self, names: Sequence[str]) -> Generator[None]:
@@ -346,6 +354,9 @@ class Volumes:
             return messages
         if (self.web / _PORTAL_BY_DEFAULT).exists():
             addresses = addresses.with_default_portal()
+        if (self.officers / CLUSTER).is_dir():  # the backups read this volume, and not `.env`
+            for_backups = json.dumps({"settings": {SITE_PORTAL: bool(addresses.portal)}})
+            _update([NewContent(self.officers / CLUSTER / SERVER_SETTINGS, for_backups.encode())])
         changed = _update([NewContent(self.web / ADDRESSES, addresses.as_env_file())])
         if changed:
             messages.append(f"the voting site is at {addresses.site}, the desk at {addresses.desk}")

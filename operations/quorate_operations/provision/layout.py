@@ -17,7 +17,7 @@ import json
 import secrets
 import tarfile
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path, PurePosixPath
 
 from quorate_client.profile import FORMER_CAS
@@ -119,7 +119,11 @@ class InitialState:
     keys: tuple[NewFile, ...] = ()
     """That cluster's keys for its unfinished sealed elections."""
     web_settings: bytes | None = None
-    """The `web.toml` that keeps its voting site's address."""
+    """The `web.toml` that keeps its voting site's address and settings."""
+    node_settings: Mapping[str, Mapping[str, object]] = field(
+        default_factory=dict[str, Mapping[str, object]]
+    )
+    """The settings that the new nodes keep of that cluster's, by their names."""
     data_format: int = LATEST_FORMAT
     """The format in which the cluster begins."""
     is_held: bool = False
@@ -209,9 +213,11 @@ def generate_cluster(
         hold=hold,
     )
     members = [member_entry(node) for node in plan.nodes]
+    kept = {} if initial_state is None else initial_state.node_settings
     for node in plan.nodes:
         identity = authority.issue_node(node.name, *node.hosts)
-        files += node_files(shared, node, identity, members)
+        settings = replace(shared, extra=kept.get(node.name, {}))
+        files += node_files(settings, node, identity, members)
     return NewCluster(cluster_id=cluster_id, files=tuple(files))
 
 

@@ -1,6 +1,6 @@
-"""Restores a desk's folder from a scheduled backup, while its cluster still runs.
+"""Restores a desk's folder from a backup, while its cluster still runs.
 
-A backup can hold a desk in two ways. It has the desk's files if it was made with `--desk-folder`.
+A backup can hold a desk in two ways. It has the desk's files if it was made with its folder.
 And if the desk is shared, the cluster's state has its data, encrypted.
 """
 

@@ -15,12 +15,12 @@ from pathlib import Path
 from cryptography import x509
 
 from quorate_client import LocalError, Profile
+from quorate_client.backups.archive import Archive
+from quorate_client.backups.cluster_files import REGISTRAR
 from quorate_client.files.io import read_file
 from quorate_client.keys import load_officer_key
 from quorate_client.sealed.definition import names_authority
 from quorate_common import age
-from quorate_operations.backups.archive import Archive
-from quorate_operations.backups.desk import REGISTRAR
 from quorate_operations.backups.receipt_keys import decrypt_key
 from quorate_operations.pki.ca import Identity
 from quorate_proto.signing.x509 import has_issued
@@ -36,7 +36,7 @@ class FormerKeys:
 
     @classmethod
     def of_backups(cls, archives: Iterable[Archive], key: age.Identity | None) -> "FormerKeys":
-        """Return the keys in scheduled backups."""
+        """Return the keys in backups."""
         registrars = list[Identity]()
         receipts = dict[bytes, bytes]()
         for archive in archives:

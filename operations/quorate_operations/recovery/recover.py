@@ -21,7 +21,6 @@ import json
 import os
 import secrets
 import shutil
-import tempfile
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
@@ -29,16 +28,23 @@ from hashlib import file_digest, sha256
 from pathlib import Path
 
 from quorate_client import Backup, Client, LocalError, Profile
+from quorate_client.backups.archive import Archive
+from quorate_client.backups.keys import load_identity
+from quorate_client.files.backup import MemoryEncoder
 from quorate_client.files.io import read_file, read_toml
 from quorate_common import age
 from quorate_common.files.parsing import decode_text, parse_toml
 from quorate_common.files.reading import REVOCATION_LIST_LIMIT
 from quorate_common.files.staging import NewContent, staging_folder
 from quorate_common.files.writing import LOST_AND_FOUND, sync_folder
-from quorate_operations.backups.archive import Archive
 from quorate_operations.backups.desk import files_to_restore, write_desk
-from quorate_operations.backups.keys import load_identity
-from quorate_operations.backups.source import Source, open_backup, with_desk
+from quorate_operations.backups.source import (
+    Source,
+    clusters_at_hand,
+    find_key,
+    open_backup,
+    with_desk,
+)
 from quorate_operations.cluster_folder import (
     ARCHIVES,
     BOOTSTRAP_MARKER,
@@ -55,7 +61,7 @@ from quorate_operations.pki.revoke import merged_crls
 from quorate_operations.pki.store import REVOKED
 from quorate_operations.processes.process_table import contents_command
 from quorate_operations.provision import InitialState, NewCluster, Plan, check_target, provision
-from quorate_operations.provision.layout import initial_state_name
+from quorate_operations.provision.layout import initial_state_name, local_web_settings
 from quorate_operations.recovery.amendment import (
     apply_batch,
     initial_format,
@@ -64,6 +70,7 @@ from quorate_operations.recovery.amendment import (
 )
 from quorate_operations.recovery.fencing import MemberAddress
 from quorate_operations.recovery.former_keys import FormerKeys
+from quorate_operations.recovery.former_settings import FormerSettings
 from quorate_operations.recovery.inspect import BACKUP_SUFFIX, Disk, Survey, record_left_out
 from quorate_operations.recovery.sealed import SealedRestore
 from quorate_operations.recovery.summary import (
@@ -256,6 +263,7 @@ class Restored:
     cluster: NewCluster
     backup: Backup
     contents: StateSummary
+    settings: FormerSettings
     desk_files: int = 0
     """The number of the desk's files that were restored."""
     has_desk: bool = False
@@ -307,13 +315,17 @@ def restore(  # noqa: PLR0913 - one argument per option
     registrar: Path | None = None,
     planned: bool = False,
     more_time: timedelta | None = None,
+    old_folder: Path | None = None,
 ) -> Restored:
     """Create the cluster of `plan` in `directory` from a backup, or the newest in a folder.
 
-    `key` opens scheduled backups, and becomes the new cluster's. The desk's files go to
+    `key` opens the backup, and becomes the new cluster's. The desk's files go to
     `desk_folder`. `registrar` is a folder with the old registrar's key, if the backup lacks it.
     Desks report the restore, unless it is `planned` and so loses nothing. Otherwise, open plain
     elections stay open for at least `more_time` from now.
+
+    The old cluster's folder has the default `key`, and settings that the backup may lack. It may be
+    `old_folder`, that of `key` or `registrar`, or lie beside `directory` or the backup.
 
     Raises LocalError, and creates no cluster, if the backup is damaged or from a newer version, or
     a folder is unusable.
@@ -322,9 +334,17 @@ def restore(  # noqa: PLR0913 - one argument per option
     is_workspace = desk_folder is not None and directory.absolute().parent == desk_folder.absolute()
     if not is_workspace:
         check_target(directory.absolute())  # fail before reading the backup
+    key_folder = None if key is None else key.parent
+    clusters = clusters_at_hand([directory, file], old_folder, registrar, key_folder)
+    key = key or find_key(file, clusters)
     identity = None if key is None else load_identity(key)
     archive = open_backup(file, identity)
     backup = archive.backup
+    if plan.lab and backup.header.authorities:  # a lab's backup names no CA
+        raise LocalError(
+            f"{backup.path} is a backup of a real cluster, and in a lab anyone could read and"
+            " change its elections; leave out --lab"
+        )
     contents = summarize_backup(backup)
     desk = with_desk(archive, file, identity, contents.recovery_key)
 
@@ -333,8 +353,14 @@ def restore(  # noqa: PLR0913 - one argument per option
         keys = FormerKeys.of_registrar(registrar) + keys
     identity = identity or age.Identity.generate()
     sealed = SealedRestore(backup, contents, keys, identity, [node.name for node in plan.nodes])
-    web_settings = restored_web_settings(desk.files, plan) if desk and is_workspace else None
-    initial_state = _initial_state(archive, contents, identity, web_settings)
+    settings = FormerSettings.gather(archive, clusters)
+    web_settings = restored_web_settings((desk or archive).files, plan) if is_workspace else None
+    web_settings = web_settings or local_web_settings(plan)
+    initial_state = replace(
+        _initial_state(archive, contents, identity),
+        web_settings=None if web_settings is None else settings.for_site(web_settings),
+        node_settings={node.name: settings.for_node(node.name) for node in plan.nodes},
+    )
 
     desk_files = 0
     if desk_folder is not None:  # before the cluster, since this step can be repeated
@@ -360,6 +386,7 @@ def restore(  # noqa: PLR0913 - one argument per option
         cluster=cluster,
         backup=backup,
         contents=contents,
+        settings=settings,
         desk_files=desk_files,
         has_desk=desk is not None,
         annulled=tuple(name for name in contents.unfinished_sealed if name not in still_unfinished),
@@ -370,7 +397,7 @@ def restore(  # noqa: PLR0913 - one argument per option
 
 
 def _initial_state(
-    archive: Archive, contents: StateSummary, backup_key: age.Identity, web_settings: bytes | None
+    archive: Archive, contents: StateSummary, backup_key: age.Identity
 ) -> InitialState:
     backup = archive.backup
     return InitialState(
@@ -382,7 +409,6 @@ def _initial_state(
         authorities=backup.header.authorities,
         restored_from=archive.cluster_ids,
         backup_key=backup_key,
-        web_settings=web_settings,
         data_format=initial_format(contents.data_format),
         is_held=backup.header.upgrade_held,
     )
@@ -413,9 +439,10 @@ def changes_since(backup: Backup, contents: StateSummary, profile: Profile) -> S
             f"{backup.path} is a backup of another cluster ({backup_id}) than the one to compare it"
             f" with ({profile.cluster_id})"
         )
-    with tempfile.TemporaryDirectory() as scratch, Client(profile) as client:
-        current = client.backup(Path(scratch) / "now.backup")
-        running_id = current.header.cluster_id  # differs if the endpoints were given by hand
-        if backup_id not in (running_id, *profile.former_ids):
-            raise LocalError(f"{backup.path} is a backup of another cluster than the one that runs")
-        return compare(contents, summarize_backup(current))
+    encoder = MemoryEncoder()
+    with Client(profile) as client:
+        client.stream_backup(encoder)
+    running_id = encoder.header.cluster_id  # differs if the endpoints were given by hand
+    if backup_id not in (running_id, *profile.former_ids):
+        raise LocalError(f"{backup.path} is a backup of another cluster than the one that runs")
+    return compare(contents, summarize_backup(encoder.finish(Path("the running cluster"))))

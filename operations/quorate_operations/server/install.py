@@ -11,14 +11,14 @@ import shutil
 import subprocess
 import sys
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from datetime import timedelta
 from pathlib import Path
 from typing import Any
 
 from quorate_client import LocalError, NotDone
 from quorate_client.files.io import write_file
-from quorate_operations.backups.off_site import check_target
+from quorate_operations.backups.off_site import KeepsVersionsError, check_target
 from quorate_operations.backups.source import Source
 from quorate_operations.backups.target import Target
 from quorate_operations.cluster_folder import (
@@ -105,7 +105,7 @@ def restore(
         return _update_existing(servers, host, changes)
     recovery = servers.operator.recovery()
     key = servers.folder / BACKUP_KEY
-    _begin(servers, host, merged(recovery.settings, changes))
+    _begin(servers, host, merged(recovery.settings, changes), is_restore=True)
     write_file(key, recovery.backup_key.encode())
     servers.report("Reading the backup")
     desk = servers.folder / "restored/desk"
@@ -119,8 +119,19 @@ def restore(
             f"{error}. To choose a backup, add --backup FILE. A recovery file from before"
             " `quorate server new-ca` opens no later backup"
         ) from error
+    latest = _settings_in_backup(restored.settings.server, servers.settings[DOMAIN])
+    servers.settings = merged(servers.settings | latest, changes)
+    check_domains(public_names(servers.settings))
     confirm(restored)
     return _set_up(servers, desk, choice)
+
+
+def _settings_in_backup(former: Mapping[str, Any], domain: str) -> dict[str, Any]:
+    """Return the settings to take from a backup: the recovery file lacks later changes."""
+    names = {*PORTABLE, DAYS}
+    if former.get(DOMAIN) != domain:
+        names -= {DOMAIN, DESK, PORTAL}
+    return {name: former[name] for name in names if name in former}
 
 
 def _check_same_restore(choice: str) -> None:
@@ -170,12 +181,7 @@ def configure(servers: Installation, changes: Mapping[str, Any]) -> Installed:
     if WEB in changes:
         _check_web_settings(servers)
 
-    had_recovery_file = (servers.cluster / RECOVERY_FILE).exists()
-    installed = finish(servers)
-    if had_recovery_file and any(before[name] != after[name] for name in PORTABLE):
-        note = "for a restore to keep this setting, make a new file: quorate server recovery-file"
-        return replace(installed, warnings=(*installed.warnings, note))
-    return installed
+    return finish(servers)
 
 
 def this_server(servers: Installation) -> Host:
@@ -185,25 +191,36 @@ def this_server(servers: Installation) -> Host:
     return servers.log_in(None)
 
 
-def _begin(servers: Installation, host: Host, settings: Mapping[str, Any]) -> None:
+def _begin(
+    servers: Installation, host: Host, settings: Mapping[str, Any], *, is_restore: bool = False
+) -> None:
     """Check a bare server and its settings, and make it the only one of `servers`."""
     if host.machine.has_desk:
         raise LocalError("this server has the desk of another installation: use a bare server")
-    _check_settings(servers, settings, settings.get(OFF_SITE))
+    _check_settings(servers, settings, settings.get(OFF_SITE), is_restore=is_restore)
     servers.settings = merged({DAYS: LEAF_LIFETIME.days}, settings)
     servers.hosts[NODE] = host
     servers.logins[NODE] = Login(servers.own_name(NODE), os.environ.get("SUDO_USER", "root"))
 
 
-def _check_settings(servers: Installation, settings: Mapping[str, Any], target: str | None) -> None:
+def _check_settings(
+    servers: Installation,
+    settings: Mapping[str, Any],
+    target: str | None,
+    *,
+    is_restore: bool = False,
+) -> None:
     """Check the DNS names in `settings`, and try the off-site `target` if one is given."""
     check_domains(public_names(settings))
     if target:
         servers.report("Checking the off-site target")
         tool("rclone", debian="rclone")
         tool("ssh-keyscan", debian="openssh-client")
-        if caveat := check_target(Target.parse(target)):
-            servers.report(f"warning: {caveat}")
+        try:
+            check_target(Target.parse(target))
+        except KeepsVersionsError:
+            if not is_restore:  # a restore goes on with the target that has the backups
+                raise
 
 
 def _check_web_settings(servers: Installation) -> None:

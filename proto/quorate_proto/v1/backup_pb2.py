@@ -26,7 +26,7 @@ from google.protobuf import duration_pb2 as google_dot_protobuf_dot_duration__pb
 from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1dquorate_proto/v1/backup.proto\x12\nquorate.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"&\n\x10GetBackupRequest\x12\x12\n\nwith_files\x18\x01 \x01(\x08\"\x8f\x01\n\x11GetBackupResponse\x12*\n\x06header\x18\x01 \x01(\x0b\x32\x18.quorate.v1.BackupHeaderH\x00\x12\x0f\n\x05state\x18\x02 \x01(\x0cH\x00\x12$\n\x03\x65nd\x18\x03 \x01(\x0b\x32\x15.quorate.v1.BackupEndH\x00\x12\x0f\n\x05\x66iles\x18\x04 \x01(\x0cH\x00\x42\x06\n\x04part\"\xcd\x02\n\x0c\x42\x61\x63kupHeader\x12\x12\n\ncluster_id\x18\x01 \x01(\t\x12\x11\n\tnode_name\x18\x02 \x01(\t\x12\r\n\x05index\x18\x03 \x01(\x04\x12\x0c\n\x04term\x18\x04 \x01(\x04\x12\x30\n\x0c\x63luster_time\x18\x05 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12-\n\tmade_time\x18\x06 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x0f\n\x07version\x18\x07 \x01(\t\x12\x0f\n\x07members\x18\x08 \x03(\t\x12\x13\n\x0b\x61uthorities\x18\t \x01(\x0c\x12\x11\n\tforgotten\x18\n \x01(\x04\x12 \n\x13plain_election_open\x18\x0b \x01(\x08H\x00\x88\x01\x01\x12\x14\n\x0cupgrade_held\x18\x0c \x01(\x08\x42\x16\n\x14_plain_election_open\"[\n\tBackupEnd\x12\x13\n\x0bstate_bytes\x18\x01 \x01(\x04\x12\x0e\n\x06sha256\x18\x02 \x01(\x0c\x12\x13\n\x0b\x66iles_bytes\x18\x03 \x01(\x04\x12\x14\n\x0c\x66iles_sha256\x18\x04 \x01(\x0c\"\x16\n\x14GetReceiptKeyRequest\"e\n\x15GetReceiptKeyResponse\x12\x11\n\tnode_name\x18\x01 \x01(\t\x12\x13\n\x0breceipt_key\x18\x02 \x01(\x0c\x12\x11\n\trecipient\x18\x03 \x01(\t\x12\x11\n\tencrypted\x18\x04 \x01(\x0c\"X\n\x13RecordBackupRequest\x12+\n\x08interval\x18\x01 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x14\n\x0creceipt_keys\x18\x02 \x03(\x0c\"\x16\n\x14RecordBackupResponse2\x84\x02\n\rBackupService\x12J\n\tGetBackup\x12\x1c.quorate.v1.GetBackupRequest\x1a\x1d.quorate.v1.GetBackupResponse0\x01\x12T\n\rGetReceiptKey\x12 .quorate.v1.GetReceiptKeyRequest\x1a!.quorate.v1.GetReceiptKeyResponse\x12Q\n\x0cRecordBackup\x12\x1f.quorate.v1.RecordBackupRequest\x1a .quorate.v1.RecordBackupResponseB\x16Z\x14quorate/v1;quoratev1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1dquorate_proto/v1/backup.proto\x12\nquorate.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"&\n\x10GetBackupRequest\x12\x12\n\nwith_files\x18\x01 \x01(\x08\"\x8f\x01\n\x11GetBackupResponse\x12*\n\x06header\x18\x01 \x01(\x0b\x32\x18.quorate.v1.BackupHeaderH\x00\x12\x0f\n\x05state\x18\x02 \x01(\x0cH\x00\x12$\n\x03\x65nd\x18\x03 \x01(\x0b\x32\x15.quorate.v1.BackupEndH\x00\x12\x0f\n\x05\x66iles\x18\x04 \x01(\x0cH\x00\x42\x06\n\x04part\"\xcd\x02\n\x0c\x42\x61\x63kupHeader\x12\x12\n\ncluster_id\x18\x01 \x01(\t\x12\x11\n\tnode_name\x18\x02 \x01(\t\x12\r\n\x05index\x18\x03 \x01(\x04\x12\x0c\n\x04term\x18\x04 \x01(\x04\x12\x30\n\x0c\x63luster_time\x18\x05 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12-\n\tmade_time\x18\x06 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x0f\n\x07version\x18\x07 \x01(\t\x12\x0f\n\x07members\x18\x08 \x03(\t\x12\x13\n\x0b\x61uthorities\x18\t \x01(\x0c\x12\x11\n\tforgotten\x18\n \x01(\x04\x12 \n\x13plain_election_open\x18\x0b \x01(\x08H\x00\x88\x01\x01\x12\x14\n\x0cupgrade_held\x18\x0c \x01(\x08\x42\x16\n\x14_plain_election_open\"[\n\tBackupEnd\x12\x13\n\x0bstate_bytes\x18\x01 \x01(\x04\x12\x0e\n\x06sha256\x18\x02 \x01(\x0c\x12\x13\n\x0b\x66iles_bytes\x18\x03 \x01(\x04\x12\x14\n\x0c\x66iles_sha256\x18\x04 \x01(\x0c\"\x16\n\x14GetReceiptKeyRequest\"w\n\x15GetReceiptKeyResponse\x12\x11\n\tnode_name\x18\x01 \x01(\t\x12\x13\n\x0breceipt_key\x18\x02 \x01(\x0c\x12\x11\n\trecipient\x18\x03 \x01(\t\x12\x11\n\tencrypted\x18\x04 \x01(\x0c\x12\x10\n\x08settings\x18\x05 \x01(\x0c\"X\n\x13RecordBackupRequest\x12+\n\x08interval\x18\x01 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x14\n\x0creceipt_keys\x18\x02 \x03(\x0c\"\x16\n\x14RecordBackupResponse2\x84\x02\n\rBackupService\x12J\n\tGetBackup\x12\x1c.quorate.v1.GetBackupRequest\x1a\x1d.quorate.v1.GetBackupResponse0\x01\x12T\n\rGetReceiptKey\x12 .quorate.v1.GetReceiptKeyRequest\x1a!.quorate.v1.GetReceiptKeyResponse\x12Q\n\x0cRecordBackup\x12\x1f.quorate.v1.RecordBackupRequest\x1a .quorate.v1.RecordBackupResponseB\x16Z\x14quorate/v1;quoratev1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -45,11 +45,11 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_GETRECEIPTKEYREQUEST']._serialized_start=725
   _globals['_GETRECEIPTKEYREQUEST']._serialized_end=747
   _globals['_GETRECEIPTKEYRESPONSE']._serialized_start=749
-  _globals['_GETRECEIPTKEYRESPONSE']._serialized_end=850
-  _globals['_RECORDBACKUPREQUEST']._serialized_start=852
-  _globals['_RECORDBACKUPREQUEST']._serialized_end=940
-  _globals['_RECORDBACKUPRESPONSE']._serialized_start=942
-  _globals['_RECORDBACKUPRESPONSE']._serialized_end=964
-  _globals['_BACKUPSERVICE']._serialized_start=967
-  _globals['_BACKUPSERVICE']._serialized_end=1227
+  _globals['_GETRECEIPTKEYRESPONSE']._serialized_end=868
+  _globals['_RECORDBACKUPREQUEST']._serialized_start=870
+  _globals['_RECORDBACKUPREQUEST']._serialized_end=958
+  _globals['_RECORDBACKUPRESPONSE']._serialized_start=960
+  _globals['_RECORDBACKUPRESPONSE']._serialized_end=982
+  _globals['_BACKUPSERVICE']._serialized_start=985
+  _globals['_BACKUPSERVICE']._serialized_end=1245
 # @@protoc_insertion_point(module_scope)

@@ -202,6 +202,7 @@ class GetReceiptKeyResponse(_message.Message):
     RECEIPT_KEY_FIELD_NUMBER: _builtins.int
     RECIPIENT_FIELD_NUMBER: _builtins.int
     ENCRYPTED_FIELD_NUMBER: _builtins.int
+    SETTINGS_FIELD_NUMBER: _builtins.int
     node_name: _builtins.str
     receipt_key: _builtins.bytes
     """the public key"""
@@ -209,6 +210,8 @@ class GetReceiptKeyResponse(_message.Message):
     """age1...; empty if the node has none, and then so is the next"""
     encrypted: _builtins.bytes
     """an age file with the private key as PEM"""
+    settings: _builtins.bytes
+    """A JSON object with the settings that the node was given, by file, environment or flag. Empty: an older node."""
     def __init__(
         self,
         *,
@@ -216,10 +219,11 @@ class GetReceiptKeyResponse(_message.Message):
         receipt_key: _builtins.bytes = ...,
         recipient: _builtins.str = ...,
         encrypted: _builtins.bytes = ...,
+        settings: _builtins.bytes = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["encrypted", b"encrypted", "node_name", b"node_name", "receipt_key", b"receipt_key", "recipient", b"recipient"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["encrypted", b"encrypted", "node_name", b"node_name", "receipt_key", b"receipt_key", "recipient", b"recipient", "settings", b"settings"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -63,7 +63,8 @@ class BackupServiceServicer:
         raise NotImplementedError('Method not implemented!')
 
     def GetReceiptKey(self, request, context):
-        """Returns this node's receipt key, encrypted to the public key in the node's own backup.pub. For operators.
+        """Returns this node's receipt key, encrypted to the public key in the node's own backup.pub, and its settings.
+        For operators.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -36,7 +36,9 @@ class BackupServiceStub:
     A node makes one backup at a time; further calls get RESOURCE_EXHAUSTED.
     """
     GetReceiptKey: _grpc.UnaryUnaryMultiCallable[_backup_pb2.GetReceiptKeyRequest, _backup_pb2.GetReceiptKeyResponse]
-    """Returns this node's receipt key, encrypted to the public key in the node's own backup.pub. For operators."""
+    """Returns this node's receipt key, encrypted to the public key in the node's own backup.pub, and its settings.
+    For operators.
+    """
     RecordBackup: _grpc.UnaryUnaryMultiCallable[_backup_pb2.RecordBackupRequest, _backup_pb2.RecordBackupResponse]
     """Tells this node that a scheduled backup was written and verified just now. For operators."""
 
@@ -48,7 +50,9 @@ class BackupServiceAsyncStub(BackupServiceStub):
     A node makes one backup at a time; further calls get RESOURCE_EXHAUSTED.
     """
     GetReceiptKey: _aio.UnaryUnaryMultiCallable[_backup_pb2.GetReceiptKeyRequest, _backup_pb2.GetReceiptKeyResponse]  # type: ignore[assignment]
-    """Returns this node's receipt key, encrypted to the public key in the node's own backup.pub. For operators."""
+    """Returns this node's receipt key, encrypted to the public key in the node's own backup.pub, and its settings.
+    For operators.
+    """
     RecordBackup: _aio.UnaryUnaryMultiCallable[_backup_pb2.RecordBackupRequest, _backup_pb2.RecordBackupResponse]  # type: ignore[assignment]
     """Tells this node that a scheduled backup was written and verified just now. For operators."""
 
@@ -69,7 +73,9 @@ class BackupServiceServicer(metaclass=_abc_1.ABCMeta):
         request: _backup_pb2.GetReceiptKeyRequest,
         context: _ServicerContext,
     ) -> _typing.Union[_backup_pb2.GetReceiptKeyResponse, _abc.Awaitable[_backup_pb2.GetReceiptKeyResponse]]:
-        """Returns this node's receipt key, encrypted to the public key in the node's own backup.pub. For operators."""
+        """Returns this node's receipt key, encrypted to the public key in the node's own backup.pub, and its settings.
+        For operators.
+        """
 
     @_abc_1.abstractmethod
     def RecordBackup(

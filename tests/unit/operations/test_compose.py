@@ -15,10 +15,13 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
 from quorate_cli.main import main
+from quorate_client.backups.archive import Archive
+from quorate_client.backups.cluster_files import site_files
 from quorate_client.errors import LocalError
 from quorate_client.profile import Profile
 from quorate_client.transport.tls import load_tls
@@ -37,6 +40,7 @@ from quorate_operations.compose.addresses import check_off_site_setting, is_lab_
 from quorate_operations.pki.ca_rotation import rotate_ca
 from quorate_operations.provision import plan_containers, provision, write_cluster
 from quorate_operations.provision.layout import generate_cluster
+from quorate_operations.recovery.former_settings import FormerSettings
 from quorate_replication.storage.disk import OsDisk
 from quorate_replication.storage.identity import NodeIdentity
 from quorate_web.__main__ import main as web_main
@@ -474,6 +478,23 @@ def test_the_portal_has_an_address_only_if_it_is_set() -> None:
         == "PORTAL_URL=https://m.a.example"
     )
     assert written(DOMAIN="a.example", PORTAL_DOMAIN="m.a.example", PORTAL="0") == []
+
+
+def test_a_portal_that_was_off_stays_off_after_a_restore(volumes, tmp_path, monkeypatch) -> None:
+    lost = replace(volumes, web=tmp_path / "web")
+    lost.web.mkdir()
+    lost.fill(PLAN, [], Addresses.from_environment({"QUORATE_PORTAL": "0"}))
+    backup = SimpleNamespace(header=SimpleNamespace(cluster_id="lost"))
+    archive = Archive(backup, files=dict(site_files(Profile.load(lost.officers / "cluster"))))
+    restored = SimpleNamespace(settings=FormerSettings.gather(archive, []))
+    monkeypatch.setattr("quorate_operations.compose.volumes.restore", lambda *_, **__: restored)
+
+    for name in ("vault", "officers", "web", *(f"nodes/{node.name}" for node in PLAN.nodes)):
+        (tmp_path / "new" / name).mkdir(parents=True)
+    new = Volumes(*(tmp_path / "new" / name for name in ("vault", "officers", "nodes", "web")))
+    new.restore(PLAN, tmp_path / "backup", None)
+    new.fill(PLAN, [], Addresses.from_environment({}))
+    assert "PORTAL" not in (new.web / "addresses.env").read_text()
 
 
 def test_only_a_new_installation_has_the_portal_by_default(volumes: Volumes, tmp_path) -> None:

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 import time_machine
 
-from quorate_client.files.backup import BackupWriter
+from quorate_client.files.backup import MemoryEncoder
 from quorate_proto.v1.backup_pb2 import BackupHeader
 from quorate_replication.state.snapshot import dump
 from support.processes.terminal import Terminal
@@ -20,18 +20,18 @@ PORTS = ("--client-port", "22901")
 
 @pytest.fixture
 def backup(tmp_path: Path) -> Path:
-    """A backup of a cluster where ann has voted, in 2027."""
+    """An unencrypted backup, as up to version 0.7, of a cluster where ann has voted, in 2027."""
     machine = Machine()
     machine.given(register("ann"), register("bob"), create("ann"), cast("ann"))
     machine.given(create("ann", "soon over", end_us=NOON + 1))
     machine.given(create("ann", "for long", end_us=END + 1_000_000 * HOUR))
     header = BackupHeader(cluster_id="0ld", node_name="n2", index=9, term=2, version="0.1.0")
     header.made_time.FromMicroseconds(NOON)
-    with BackupWriter(tmp_path / "b") as writer:
-        writer.begin(header)
-        for piece in dump(machine.state):
-            writer.add(piece)
-        writer.finish()
+    encoder = MemoryEncoder()
+    encoder.begin(header)
+    for piece in dump(machine.state):
+        encoder.add(piece)
+    (tmp_path / "b").write_bytes(encoder.finish(tmp_path / "b").content)
     return tmp_path / "b"
 
 
@@ -54,6 +54,7 @@ def test_a_restored_cluster_lists_what_it_lacks_and_who_needs_new_files(
     assert "what changed after 2027-01-15T08:00:00Z is not in it" in out
     assert "voters need the new cluster.toml" in out
     assert "quorate up new" in out
+    assert "the backup lacks the nodes' settings" in out
     profile = (tmp_path / "new/cluster.toml").read_text()
     assert "0ld" not in profile
     begins = {path.name for path in (tmp_path / "new/nodes").glob("*/data/beginning-9-2-*")}
@@ -103,10 +104,10 @@ def test_damaged_backup_creates_no_cluster(
 def test_a_state_that_no_node_could_read_is_refused_before_anything_is_made(
     terminal: Terminal, tmp_path: Path
 ) -> None:
-    with BackupWriter(tmp_path / "b") as writer:
-        writer.begin(BackupHeader(cluster_id="0ld", index=9, term=2))
-        writer.add(b"of a future version")
-        writer.finish()
+    encoder = MemoryEncoder()
+    encoder.begin(BackupHeader(cluster_id="0ld", index=9, term=2))
+    encoder.add(b"of a future version")
+    (tmp_path / "b").write_bytes(encoder.finish(tmp_path / "b").content)
     _, err = terminal.run("restore", "b", "new", exit_code=6)
     assert err.startswith("error: b: snapshot: ")
     assert not (tmp_path / "new").exists()

@@ -10,11 +10,11 @@ from cryptography.hazmat.primitives.serialization import NoEncryption
 
 from quorate_cli.main import main
 from quorate_client import LocalError, Profile
+from quorate_client.backups.archive import ArchiveWriter, EncryptedKey, read_archive
+from quorate_client.backups.keys import load_identity, load_recipient
 from quorate_common import age
 from quorate_node.sealed import receipt_key
-from quorate_operations.backups.archive import ArchiveWriter, EncryptedKey, read_archive
 from quorate_operations.backups.folder import INCOMING, accept_incoming, list_backups
-from quorate_operations.backups.keys import load_identity, load_recipient
 from quorate_operations.members.new_node import add_node
 from quorate_operations.provision import plan_cluster, provision
 from quorate_proto.v1.backup_pb2 import BackupHeader
@@ -86,11 +86,13 @@ def test_the_check_fails_if_the_last_backup_is_missing_old_or_damaged(quorate):
 def test_a_restore_needs_the_key_and_does_not_guess_between_clusters(quorate):
     assert "has no scheduled backup" in quorate(f"restore backups new --key {KEY}", 6)
     file = store(hours_ago=1)
+    Path(KEY).rename("kept.key")
     assert "with --key" in quorate(f"restore {file} new", 6)
+    assert "with --key" in quorate(f"backup {file} --check", 6)
+    Path("kept.key").rename(KEY)
     assert "not a file with one private key" in quorate(
         f"restore {file} new --key cluster/ca.key", 6
     )
-    assert "backups check" in quorate(f"backup {file} --check", 6)
     ahead = store(hours_ago=-1)
     assert f"{ahead} is dated in the future" in quorate(f"restore backups new --key {KEY}", 6)
     ahead.unlink()

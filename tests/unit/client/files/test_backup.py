@@ -13,19 +13,22 @@ from unittest.mock import Mock
 import grpc
 import pytest
 
-from quorate_client import Client, LocalError, NotDone, PermissionDenied, Profile
+from quorate_client import Backup, Client, LocalError, NotDone, PermissionDenied, Profile
+from quorate_client.backups.archive import read_archive
 from quorate_client.files.backup import (
     FORMAT_VERSION,
     LENGTHS,
     MAGIC,
     MAX_HEADER_BYTES,
     PREFIX,
-    BackupWriter,
+    MemoryEncoder,
     parse_backup,
     read_backup,
 )
+from quorate_client.files.output import check_output
 from quorate_client.profile import Node
 from quorate_client.transport import streams
+from quorate_common import age
 from quorate_proto.v1.backup_pb2 import BackupEnd, BackupHeader, GetBackupRequest, GetBackupResponse
 from quorate_proto.v1.backup_pb2_grpc import (
     BackupServiceServicer,
@@ -91,10 +94,24 @@ class Scripted(BackupServiceServicer):
 
 
 Clients = Callable[..., Client]
+KEY = age.Identity.generate()
 
 
 @pytest.fixture
-def client_of(monkeypatch: pytest.MonkeyPatch) -> Iterator[Clients]:
+def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The cluster's folder, with the key pair of its backups."""
+    folder = tmp_path_factory.mktemp("cluster")
+    (folder / "backup.key").write_bytes(KEY.written)
+    (folder / "backup.pub").write_bytes(KEY.recipient.written)
+    return folder
+
+
+def open_backup(path: Path) -> Backup:
+    return read_archive(path, KEY).backup
+
+
+@pytest.fixture
+def client_of(monkeypatch: pytest.MonkeyPatch, folder: Path) -> Iterator[Clients]:
     """Return what makes a client of nodes that do as they are told, asked in this order."""
     servers: list[grpc.Server] = []
     monkeypatch.setattr("random.shuffle", list[str])  # which leaves it as it is
@@ -108,7 +125,7 @@ def client_of(monkeypatch: pytest.MonkeyPatch) -> Iterator[Clients]:
             server.start()
             servers.append(server)
             nodes.append(Node(f"n{len(nodes)}", f"127.0.0.1:{port}"))
-        profile = Profile(tuple(nodes), lab=True, former_ids=former_ids)
+        profile = Profile(tuple(nodes), lab=True, former_ids=former_ids, folder=folder)
         return Client(profile, timeout_s=timeout_s)
 
     yield make
@@ -126,7 +143,7 @@ def test_a_backup_is_one_nodes_whole_state_however_the_first_node_fails(
     assert b"".join(made.state()) == WHOLE
     assert made.header.node_name == "a well one"
     assert told[-1] == len(WHOLE)
-    assert read_backup(tmp_path / "b") == made
+    assert open_backup(tmp_path / "b") == made
     assert stat.S_IMODE((tmp_path / "b").stat().st_mode) == 0o600
     assert [path.name for path in tmp_path.iterdir()] == ["b"]
 
@@ -146,7 +163,7 @@ def test_a_backup_includes_the_side_files(client_of: Clients, tmp_path: Path) ->
 
     with client_of(has_files) as client:
         made = client.backup(tmp_path / "b")
-    assert read_backup(tmp_path / "b") == made
+    assert open_backup(tmp_path / "b") == made
     assert b"".join(made.state()) == WHOLE
     assert dict(made.files()) == files
 
@@ -168,7 +185,7 @@ def test_a_failed_backup_leaves_the_older_one(client_of: Clients, tmp_path: Path
         client.backup(tmp_path / "b")
     with client_of(denies, well) as client, pytest.raises(PermissionDenied):
         client.backup(tmp_path / "b")
-    assert read_backup(tmp_path / "b") == older
+    assert open_backup(tmp_path / "b") == older
     assert [path.name for path in tmp_path.iterdir()] == ["b"]
     with client_of(well) as client:
         client.backup(tmp_path / "b")  # takes its place
@@ -193,10 +210,32 @@ def test_a_backup_of_another_cluster_is_kept(client_of: Clients, tmp_path: Path)
         client.backup(tmp_path / "b")
     with client_of(well) as client, pytest.raises(LocalError, match="of another cluster, other"):
         client.backup(tmp_path / "b")
-    assert read_backup(tmp_path / "b").header.cluster_id == "other"
+    assert open_backup(tmp_path / "b").header.cluster_id == "other"
     with client_of(well, former_ids=("older", "other")) as client:  # it is none: it was recovered
         client.backup(tmp_path / "b")
-    assert read_backup(tmp_path / "b").header.cluster_id == "c"
+    assert open_backup(tmp_path / "b").header.cluster_id == "c"
+
+
+def test_a_backup_replaces_an_unencrypted_one_of_its_cluster(client_of: Clients, tmp_path: Path):
+    (tmp_path / "b").write_bytes(encode_backup())
+    with client_of(well) as client:
+        client.backup(tmp_path / "b")
+    assert STATE[0] not in (tmp_path / "b").read_bytes()
+
+
+def test_an_encrypted_file_that_the_clusters_key_does_not_open_is_kept(client_of, tmp_path):
+    foreign = age.encrypt(age.Identity.generate().recipient, b"a diary")
+    (tmp_path / "b").write_bytes(foreign)
+    with client_of(well) as client, pytest.raises(LocalError, match="or remove it"):
+        client.backup(tmp_path / "b")
+    assert (tmp_path / "b").read_bytes() == foreign
+
+
+def test_a_cluster_without_a_key_for_backups_gets_no_unencrypted_one(client_of, folder, tmp_path):
+    (folder / "backup.pub").unlink()
+    with client_of(well) as client, pytest.raises(LocalError, match="quorate backups keygen"):
+        client.backup(tmp_path / "b")
+    assert not list(tmp_path.iterdir())
 
 
 @pytest.mark.long
@@ -204,8 +243,7 @@ def test_a_flipped_bit_or_a_truncation_is_detected_anywhere_in_a_backup(
     client_of: Clients, tmp_path: Path
 ) -> None:
     with client_of(well) as client:
-        client.backup(tmp_path / "b")
-    good = (tmp_path / "b").read_bytes()
+        good = client.backup(tmp_path / "b").content
     damaged = tmp_path / "damaged"
     for place in range(0, len(good), 7):
         damaged.write_bytes(good[:place] + bytes([good[place] ^ 1]) + good[place + 1 :])
@@ -223,8 +261,7 @@ def test_a_file_that_is_no_backup_or_of_a_newer_format_is_reported_as_such(
     client_of: Clients, tmp_path: Path
 ) -> None:
     with client_of(well) as client:
-        client.backup(tmp_path / "b")
-    data = bytearray((tmp_path / "b").read_bytes())
+        data = bytearray(client.backup(tmp_path / "b").content)
     data[8] = FORMAT_VERSION + 1
     (tmp_path / "newer").write_bytes(data)
     (tmp_path / "text").write_text("dear diary")
@@ -330,7 +367,7 @@ def test_backup_that_vanishes_after_its_verification_is_a_local_error(tmp_path, 
 
 
 @pytest.mark.parametrize(
-    ("use", "message"), [(read_backup, "cannot be read"), (BackupWriter, "cannot be written")]
+    ("use", "message"), [(read_backup, "cannot be read"), (check_output, "cannot be written")]
 )
 def test_backup_that_cannot_be_opened_is_a_local_error(tmp_path, monkeypatch, use, message):
     (tmp_path / "b").write_bytes(encode_backup())
@@ -341,12 +378,11 @@ def test_backup_that_cannot_be_opened_is_a_local_error(tmp_path, monkeypatch, us
 
 
 @pytest.mark.parametrize("old", [b"", MAGIC, encode_backup(header=b"\xff")], ids=len)
-def test_empty_file_or_damaged_backup_may_be_replaced(tmp_path, old):
+def test_empty_file_or_damaged_backup_may_be_replaced(client_of, tmp_path, old):
     (tmp_path / "b").write_bytes(old)
-    with BackupWriter(tmp_path / "b") as writer:
-        writer.begin(BackupHeader(cluster_id="another"))
-        writer.finish()
-    assert read_backup(tmp_path / "b").header.cluster_id == "another"
+    with client_of(well) as client:
+        made = client.backup(tmp_path / "b")
+    assert open_backup(tmp_path / "b") == made
 
 
 @pytest.mark.parametrize(
@@ -359,16 +395,16 @@ def test_empty_file_or_damaged_backup_may_be_replaced(tmp_path, old):
         {"files_sha256": b""},
     ],
 )
-def test_backup_is_complete_only_with_the_sizes_and_hashes_that_its_node_reports(tmp_path, changes):
+def test_backup_is_complete_only_with_the_sizes_and_hashes_that_its_node_reports(changes):
     end = {
         "state_bytes": len(WHOLE),
         "sha256": sha256(WHOLE).digest(),
         "files_bytes": len(b"files"),
         "files_sha256": sha256(b"files").digest(),
     }
-    with BackupWriter(tmp_path / "b") as writer:
-        writer.begin(BackupHeader())
-        writer.add(WHOLE)
-        writer.add_files(b"files")
-        assert writer.is_complete(BackupEnd(**end))
-        assert not writer.is_complete(BackupEnd(**(end | changes)))
+    encoder = MemoryEncoder()
+    encoder.begin(BackupHeader())
+    encoder.add(WHOLE)
+    encoder.add_files(b"files")
+    assert encoder.is_complete(BackupEnd(**end))
+    assert not encoder.is_complete(BackupEnd(**(end | changes)))

@@ -104,7 +104,9 @@ def backups_failing_with(error: Exception) -> BackupService:
     def fail(*_):
         raise error
 
-    scheduled = SimpleNamespace(recipient=lambda: "age1", encrypted_key=fail, record=fail)
+    scheduled = SimpleNamespace(
+        recipient=lambda: "age1", encrypted_key=fail, record=fail, settings=b""
+    )
     return BackupService("c", OFFICERS, Reporter(), None, scheduled)
 
 

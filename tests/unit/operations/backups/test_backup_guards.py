@@ -13,9 +13,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
 from quorate_client import LocalError
-from quorate_common import age
-from quorate_operations.backups import copier
-from quorate_operations.backups.archive import (
+from quorate_client.backups.archive import (
     MANIFEST,
     ArchiveEncoder,
     EncryptedKey,
@@ -23,8 +21,11 @@ from quorate_operations.backups.archive import (
     read_archive,
     unpack_files,
 )
+from quorate_client.backups.keys import load_recipient
+from quorate_common import age
+from quorate_operations.backups import copier
 from quorate_operations.backups.folder import StoredBackup
-from quorate_operations.backups.keys import ensure_backup_key, load_recipient
+from quorate_operations.backups.keys import ensure_backup_key
 from quorate_operations.backups.off_site import upload
 from quorate_operations.backups.receipt_keys import KeySource, decrypt_key
 from quorate_operations.backups.schedule import Schedule

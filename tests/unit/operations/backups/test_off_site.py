@@ -14,9 +14,9 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from quorate_cli.main import main
 from quorate_client import LocalError
+from quorate_client.backups.archive import ArchiveEncoder, pack_files
 from quorate_common import age
 from quorate_operations.backups import rclone
-from quorate_operations.backups.archive import ArchiveEncoder, pack_files
 from quorate_operations.backups.copier import ClusterView, Copier, Sources
 from quorate_operations.backups.folder import StoredBackup
 from quorate_operations.backups.off_site import OffSiteFolder, check_target
@@ -194,7 +194,7 @@ def test_no_name_has_an_ending_that_nextcloud_forbids(tmp_path):
 
 def test_r2_takes_backups_although_it_serves_no_versions(tmp_path):
     with Bucket(unknown=("versionId", "versions", "versioning")) as r2:
-        assert not check_target(Target.parse(r2.url), tmp_path)
+        check_target(Target.parse(r2.url), tmp_path)
         store(tmp_path, 2, is_open=True)
         copy(r2, tmp_path)
         newest = store(tmp_path, is_open=True)
@@ -211,14 +211,22 @@ def test_the_check_finds_a_bucket_that_keeps_what_is_deleted(unknown, monkeypatc
         assert ("Turn off" in capsys.readouterr().err) == keeps
 
 
-def test_start_copies_to_a_versioned_bucket_and_warns_of_old_versions(tmp_path):
+def test_start_takes_a_versioned_bucket_only_if_its_url_accepts_that(tmp_path):
     remembered = []
     workspace = SimpleNamespace(
         cluster=tmp_path, backups=tmp_path, off_site=str, set_off_site=remembered.append
     )
     with Bucket(keeps_versions=True) as bucket:
-        assert "old versions" in change_off_site(workspace, bucket.url)[0]
-    assert remembered == [bucket.url]
+        with pytest.raises(LocalError, match=r"old versions.*\?versioned=yes"):
+            change_off_site(workspace, bucket.url)
+        accepted = bucket.url + ("&" if "?" in bucket.url else "?") + "versioned=yes"
+        change_off_site(workspace, accepted)
+    assert remembered == [accepted]
+
+
+def test_own_remote_takes_the_option_for_versions_after_its_folder():
+    target = Target.parse("rclone:b2:club/votes?versioned=yes")
+    assert (target.path, target.may_keep_versions) == ("b2:club/votes", True)
 
 
 def test_a_round_logs_in_eight_times_however_much_it_prunes(tmp_path):

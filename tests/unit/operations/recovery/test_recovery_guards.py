@@ -143,7 +143,8 @@ def test_a_disk_that_changed_after_its_survey_is_not_recovered_from(cluster):
 )
 def test_a_backup_is_not_compared_with_another_cluster(monkeypatch, profile_id, message):
     client_class = MagicMock()
-    client_class().__enter__().backup().header = BackupHeader(cluster_id="ours")
+    client = client_class().__enter__()
+    client.stream_backup = lambda encoder: encoder.begin(BackupHeader(cluster_id="ours"))
     monkeypatch.setattr(recover, "Client", client_class)
     backup = SimpleNamespace(path="a.backup", header=BackupHeader(cluster_id="another"))
     profile = SimpleNamespace(cluster_id=profile_id, former_ids=())

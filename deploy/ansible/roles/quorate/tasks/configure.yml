@@ -48,6 +48,12 @@
 # Only now, so that a machine with a node has all that an interrupted run needs to go on.
 - ansible.builtin.import_tasks: deliver.yml
 
+- name: Give the backups a copy of the settings, for a restore
+  ansible.builtin.template:
+    src: server.json.j2
+    dest: /var/lib/quorate-backup/cluster/server.json
+    mode: "0644"
+
 - name: Configure the web server
   ansible.builtin.template:
     src: web.toml.j2

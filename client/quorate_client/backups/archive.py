@@ -1,11 +1,11 @@
-"""The file of a scheduled backup: an uncompressed ZIP archive, encrypted with age.
+"""The file of a backup: an uncompressed ZIP archive, encrypted with age.
 
 | Member | Content |
 |---|---|
-| `cluster.backup` | What `quorate backup` writes |
-| `manifest.json` | The format's version, the cluster's ids and the encrypted receipt keys |
-| `desk/...`, `registrar/...` | The desk's files and the registrar's folder, if asked for |
-| `site/web.toml` | With them, the voting site's settings, if the cluster's folder has any |
+| `cluster.backup` | The cluster's state; see `files.backup` |
+| `manifest.json` | The format's version, the cluster's ids, the nodes' keys and settings |
+| `desk/...`, `registrar/...` | The desk's files and the registrar's folder, if at hand |
+| `site/...` | The settings of the voting site and the installation, likewise |
 
 Rule 1: no plaintext reaches a disk. Writing streams, and reading decrypts into memory.
 Rule 2: nothing is used before the whole file is decrypted, and so known to be complete.
@@ -22,16 +22,19 @@ from hashlib import sha256
 from pathlib import Path
 from typing import IO, Any, BinaryIO, Self, cast
 
-from quorate_client import Backup, LocalError
-from quorate_client.files.backup import BackupEncoder, parse_backup
+from quorate_client.errors import LocalError
+from quorate_client.files.backup import Backup, BackupEncoder, parse_backup
 from quorate_client.files.io import Download, read_error
 from quorate_common import age
 from quorate_common.files.parsing import parse_json
-from quorate_proto.v1.backup_pb2 import BackupHeader
+from quorate_proto.v1.backup_pb2 import BackupHeader, GetReceiptKeyResponse
 
 FORMAT_VERSION = 1
 CLUSTER = "cluster.backup"
 MANIFEST = "manifest.json"
+
+NodeSettings = Mapping[str, Mapping[str, Any]]
+"""The settings of nodes by their names, each nested as in `node.toml`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,6 +46,11 @@ class EncryptedKey:
     public_key: bytes
     recipient: str
     encrypted: bytes = field(repr=False)
+
+    @classmethod
+    def of(cls, cluster_id: str, offer: GetReceiptKeyResponse) -> Self:
+        """Return the key that a node has handed out."""
+        return cls(cluster_id, offer.node_name, offer.receipt_key, offer.recipient, offer.encrypted)
 
     def as_json(self) -> dict[str, str]:
         """Return the key as a JSON object, for the manifest and the schedule's file."""
@@ -64,6 +72,11 @@ class EncryptedKey:
             str(table["recipient"]),
             base64.b64decode(table["encrypted"]),
         )
+
+
+def reported_settings(offers: Iterable[GetReceiptKeyResponse]) -> NodeSettings:
+    """Return the settings that the nodes have sent with their keys. Older nodes send none."""
+    return {offer.node_name: parse_json(offer.settings) for offer in offers if offer.settings}
 
 
 class ArchiveEncoder(BackupEncoder):
@@ -91,6 +104,7 @@ class ArchiveEncoder(BackupEncoder):
         cluster_ids: Sequence[str],
         keys: Iterable[EncryptedKey],
         files: Iterable[tuple[str, bytes]],
+        node_settings: NodeSettings | None = None,
     ) -> str:
         """Add the manifest and `files`, and complete the archive. Return its SHA-256."""
         attempt = self._current_attempt()
@@ -100,6 +114,7 @@ class ArchiveEncoder(BackupEncoder):
             "version": FORMAT_VERSION,
             "cluster_ids": list(cluster_ids),
             "receipt_keys": [key.as_json() for key in keys],
+            "node_settings": node_settings or {},
         }
         attempt.archive.writestr(MANIFEST, json.dumps(manifest, indent=2))
         for name, content in files:
@@ -185,10 +200,11 @@ class Archive:
     """Of several keys of one node, the first is the one to restore."""
     files: Mapping[str, bytes] = field(default_factory=dict[str, bytes], repr=False)
     """The remaining files, such as the desk's, by their names in the archive."""
+    node_settings: NodeSettings = field(default_factory=dict[str, Mapping[str, Any]])
 
 
 def is_encrypted(path: Path) -> bool:
-    """Return whether a file begins as a scheduled backup does."""
+    """Return whether a file begins as an archive does."""
     with suppress(OSError):
         if path.is_file():
             with path.open("rb") as file:
@@ -209,6 +225,7 @@ def read_archive(path: Path, identity: age.Identity, content: bytes | None = Non
             cluster_ids=tuple(map(str, manifest["cluster_ids"])),
             receipt_keys=tuple(map(EncryptedKey.from_json, manifest["receipt_keys"])),
             files=entries,
+            node_settings=dict(manifest.get("node_settings", {})),  # none up to version 0.7
         )
 
 
@@ -235,9 +252,9 @@ def _archive_errors(path: Path) -> Generator[None]:
     except OSError as error:
         raise read_error(path, error) from error
     except age.AgeError as error:
-        raise LocalError(f"{path}: {error}; check the key, or use another backup") from None
+        raise LocalError(f"{path}: {error}; check the key (--key), or use another backup") from None
     except (zipfile.BadZipFile, RuntimeError, LookupError, TypeError, ValueError):
-        raise LocalError(f"{path}: not a backup that `quorate backups run` made") from None
+        raise LocalError(f"{path}: not a backup that Quorate made") from None
 
 
 def _decrypt(file: BinaryIO, identity: age.Identity) -> dict[str, bytes]:
