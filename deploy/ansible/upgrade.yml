@@ -33,6 +33,10 @@
         executable: /bin/sh
       when: is_outdated and machine.version != "" and machine.has_python
 
+    - name: Copy the script that installs and rolls back
+      ansible.builtin.copy: {src: roles/quorate/files/package.sh, dest: /run/quorate-package.sh, mode: "0600"}
+      changed_when: false
+
     # All may be down, so none waits for the others.
     - name: Repair the machines whose Python has changed
       when: not (machine.has_python or machine.node_runs or machine.by_hand)
@@ -68,6 +72,9 @@
   any_errors_fatal: true
   vars:
     running_desks: "{{ machines | selectattr('desk') | map(attribute='node') | list }}"
+    later_machines: "{{ groups.quorate_queue[groups.quorate_queue.index(inventory_hostname) + 1:] }}"
+    # An old desk refuses a store that a new one has opened. So none starts until every old one has stopped.
+    desk_must_wait: "{{ machine.desk and running_desks | intersect(later_machines) | length > 0 }}"
   tasks:
     - name: Check whether the node runs with its current files
       ansible.builtin.script:
@@ -78,7 +85,7 @@
       when: not is_outdated
 
     # A running program loads modules and pages late, so it stops before its files are replaced.
-    - name: Take the machine out of service
+    - name: Restart the machine's services
       when: is_outdated or outdated.stdout != ""
       block:
         - name: Wait until all other nodes are ready
@@ -93,48 +100,35 @@
           ansible.builtin.shell: umask 022; echo {{ inventory_hostname | quote }} >/run/quorate-planned
           loop: "{{ running_desks }}"
 
-        - name: Stop the services
-          ansible.builtin.script:
-            cmd: roles/quorate/files/services.sh stop {{ inventory_hostname }}
-            executable: /bin/sh
-
-    - name: Remove the software that was installed by hand
-      ansible.builtin.shell: |
-        set -e
-        cd /etc/systemd/system
-        rm -f quorate-node@.service quorate-web.service *.wants/quorate-web.service *.wants/quorate-node@{{ inventory_hostname }}.service
-        mv /opt/quorate /opt/quorate.by-hand
-      when: machine.by_hand
-
-    - name: Run the new version
-      block:
-        - ansible.builtin.import_role: {name: quorate, tasks_from: package}
-          when: is_outdated
-        - ansible.builtin.import_role: {name: quorate, tasks_from: start}
-        - ansible.builtin.import_role: {name: quorate, tasks_from: start-office}
-          when: not machine.desk
-      rescue:
-        - ansible.builtin.import_role: {name: quorate, tasks_from: roll-back}
+        - ansible.builtin.import_role: {name: quorate, tasks_from: upgrade}
+          vars:
+            title: Stop the services, and start them with the new version
+            steps:
+              - stop
+              - "{{ 'remove_by_hand' if machine.by_hand else '' }}"
+              - "{{ 'put_package' if is_outdated else '' }}"
+              - start
+              - await_node
+              - "{{ 'start_backups' if desk_must_wait else 'start_office' }}"
       always:
         - name: Let the desks watch this node again
           delegate_to: "{{ item }}"
           ansible.builtin.file: {path: /run/quorate-planned, state: absent}
           loop: "{{ running_desks }}"
 
-# An old desk refuses a store that a new one has opened. So none starts until every old one has stopped.
-- name: Start the desks
+    - ansible.builtin.import_role: {name: quorate, tasks_from: start}
+
+- name: Start the desks that have waited
   hosts: quorate_queue
   serial: 1
   become: true
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Run the new desk
-      when: machine.desk
-      block:
-        - ansible.builtin.import_role: {name: quorate, tasks_from: start-office}
-      rescue:
-        - ansible.builtin.import_role: {name: quorate, tasks_from: roll-back}
+    - ansible.builtin.import_role: {name: quorate, tasks_from: upgrade}
+      vars:
+        title: Start the desk and the backups
+        steps: [start_office]
 
 # Last, because the cluster keeps the desks' files only once every node has the new version.
 - name: Finish, and add the desks that the host list asks for

@@ -30,6 +30,14 @@ pytestmark = [
 
 INSTALL, UPGRADE = commands("Install the server").strip(), commands("Install a new version").strip()
 UNITS = ("quorate-node@n1", "quorate-web", "quorate-desk", "quorate-backup", "caddy")
+MOMENTS = {
+    "draining": "test -e /run/quorate-drained",
+    "stopped": "! systemctl -q is-active quorate-node@n1",
+    "unpacking": "pgrep -f '^dpkg --install' >/dev/null",
+    "starting": "systemctl -q is-active quorate-node@n1 && ! systemctl -q is-active quorate-desk"
+    " && pgrep -f '^runuser.*quorate-node health' >/dev/null",
+}
+"""A shell's condition for each moment of an upgrade's restart."""
 EXPIRE = """/opt/quorate/bin/python - <<'END'
 import datetime as dt, pathlib
 from quorate_operations.pki import ca, store
@@ -211,6 +219,46 @@ def test_a_version_that_has_changed_the_store_is_not_rolled_back(club):
     )
     assert club.version() != before
     club["n1"].run(f"{python} \"{store}.execute('PRAGMA user_version = {former}')\"")
+
+
+def interrupt_upgrade(club, moment, new_line, interrupt):
+    """Begin an upgrade in a terminal, interrupt it, and check the services once it has ended."""
+    machine = club["n1"]
+    file = machine.files / "root/quorate/node/quorate_node/__main__.py"
+    right = file.read_text()
+    file.write_text(f"import os, sys\n{new_line}\n{right}")
+    try:
+        club.start_in_terminal(UPGRADE)
+        machine.run(f"""until {MOMENTS[moment]}; do
+    if grep -a 'error:\\|It runs' screen; then false; fi; sleep 0.05
+done 2>/dev/null""")
+        interrupt()
+        machine.run("flock /run/quorate-server.lock flock /run/quorate-step.lock true")
+    finally:
+        file.write_text(right)
+    states = machine.output(f"systemctl is-active {' '.join(UNITS)} || true")
+    assert states.split() == ["active"] * len(UNITS)
+    club.await_sites()
+
+
+@pytest.mark.parametrize("moment", MOMENTS)
+def test_an_upgrade_ends_although_its_terminal_is_closed(club, moment):
+    before = club.version()
+    interrupt_upgrade(club, moment, f"MOMENT = {moment!r}", club.close_terminal)
+    assert club.version() != before
+    assert not (club["n1"].files / "var/cache/quorate-former.deb").exists()  # the last play has run
+
+
+@pytest.mark.parametrize("fails", [False, True])
+def test_a_server_completes_or_rolls_back_its_restart_when_the_command_is_killed(club, fails):
+    def kill_command():
+        club["n1"].run("kill -KILL $(pgrep -f '[q]uorate server upgrade')")
+        club.close_terminal()
+
+    before = club.version()
+    new_line = f"if {fails} and 'INVOCATION_ID' in os.environ: sys.exit(6)"
+    interrupt_upgrade(club, "stopped", new_line, kill_command)
+    assert (club.version() == before) is fails
 
 
 def test_an_upgrade_takes_a_git_url(club):

@@ -9,8 +9,8 @@ import subprocess
 import sys
 import tempfile
 import zipfile
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import suppress
+from collections.abc import Callable, Generator, Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from hashlib import sha256
 from pathlib import Path
@@ -18,6 +18,7 @@ from typing import Any
 
 from quorate_client import LocalError, NotDone
 from quorate_operations.cluster_folder import file_errors
+from quorate_operations.deploy import hangup
 from quorate_operations.deploy.bootstrap import cache, shipped, tool, wheel_of
 from quorate_operations.deploy.machine import Machine
 from quorate_operations.deploy.ssh import Server, server_path
@@ -27,8 +28,7 @@ _STEPS = {
     "Finish an interrupted installation of packages": "  Installing the system's packages",
     "Copy the package": "  Unpacking Quorate",
     "Try the new version on a copy": "  Tried the new version on a copy of your data",
-    "Stop the services": "  Restarting a server",
-    "Halt the new version": "  The new version has failed: rolling back",
+    "Wait until all other nodes are ready": "  Restarting a server",
     "Install the files that differ": "  Starting the services",
     "Configure Caddy's sites": "  Waiting for HTTPS",
 }
@@ -40,6 +40,8 @@ _NO_LIBRARY = "warning: without TweetNaCl.js"
 _FAILURE = re.compile(r"(?:fatal|failed): \[.*? => (\{.*)")
 _INVITATION_LINK = re.compile(r"/invitation#[\w-]+")
 _MAX_CAUSE_LENGTH = 1000
+# Ends the process group $0 if its input ends without a line, as when this process is killed.
+_WATCHDOG = 'read -r finished || kill -TERM "-$0"'
 
 
 def require_programs(*programs: str) -> None:
@@ -98,7 +100,10 @@ class Tools:
         overrides: Mapping[str, str],
         server: Server | None = None,
     ) -> None:
-        """Run a playbook, over the connection of `server` if the list has only that."""
+        """Run a playbook, over the connection of `server` if the list has only that.
+
+        It runs to its end even if the terminal closes.
+        """
         quorate = shutil.which("quorate", path=f"{sys.prefix}/bin:{os.environ.get('PATH', '')}")
         command = [_ansible("playbook"), "-i", str(host_list), f"deploy/ansible/{playbook}.yml"]
         command += ["-e", json.dumps({"quorate_command": quorate, **overrides})]
@@ -110,7 +115,8 @@ class Tools:
         if sudo_password:
             command.append("--become-password-file=-")
         activity = "the upgrade" if playbook == "upgrade" else "installing"
-        self._run(activity, command, variables, sudo_password)
+        with hangup.deferred():
+            self._run(activity, command, variables, sudo_password)
 
     def _start(
         self, command: Sequence[str], variables: Mapping[str, str], stderr: int
@@ -134,6 +140,7 @@ class Tools:
                 stderr=stderr,
                 text=True,
                 errors="replace",
+                start_new_session=True,  # see `hangup`
             )
 
     def _output(self, command: Sequence[str]) -> str:
@@ -152,15 +159,14 @@ class Tools:
         stdin: str = "",
     ) -> None:
         """Run a command with its output in the log. An error says that `activity` failed."""
-        with self._start(command, variables or {}, subprocess.STDOUT) as process:
-            try:
-                if process.stdin is not None:
-                    with suppress(BrokenPipeError), process.stdin:
-                        process.stdin.write(stdin)
-                lines = list(self._logged(process.stdout or ()))
-            except BaseException:
-                process.terminate()
-                raise
+        with (
+            self._start(command, variables or {}, subprocess.STDOUT) as process,
+            _ended_if_abandoned(process),
+        ):
+            if process.stdin is not None:
+                with suppress(BrokenPipeError), process.stdin:
+                    process.stdin.write(stdin)
+            lines = list(self._logged(process.stdout or ()))
         if process.returncode:
             raise NotDone(f"{activity} failed: {cause_of(lines)} (more in {self.log})")
 
@@ -177,6 +183,17 @@ class Tools:
                 elif line.startswith(_NO_LIBRARY):
                     self.report(line.strip())
                 yield line
+
+
+@contextmanager
+def _ended_if_abandoned(process: subprocess.Popen[str]) -> Generator[None]:
+    """End a session's programs if the block raises, as at Ctrl-C, or if this process is killed."""
+    command = ["/bin/sh", "-c", _WATCHDOG, str(process.pid)]
+    with subprocess.Popen(  # noqa: S603 - a fixed script
+        command, stdin=subprocess.PIPE, stderr=subprocess.DEVNULL, start_new_session=True
+    ) as watchdog:
+        yield
+        watchdog.communicate(b"finished\n")
 
 
 def _ansible(program: str) -> str:

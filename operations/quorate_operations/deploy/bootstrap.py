@@ -7,6 +7,7 @@ This file imports only the standard library. After a server's Python has changed
 import os
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -138,6 +139,10 @@ def hand_over(source: str | None, options: Sequence[str]) -> int:
         _uv(activity, "pip", "install", "--python", venv, "--require-hashes", "--requirement", lock)
         _uv(activity, "pip", "install", "--python", venv, "--no-deps", wheel)
         path = f"{os.environ.get('PATH', os.defpath)}:{sys.prefix}/bin"
+        # If the terminal closes, that version decides when to end, and needs its files until then.
+        # It would inherit SIG_IGN, so this is a handler. Under `nohup` it is meant to inherit that.
+        if signal.getsignal(signal.SIGHUP) is not signal.SIG_IGN:
+            signal.signal(signal.SIGHUP, lambda _number, _frame: None)
         return subprocess.call(  # noqa: S603 - no shell
             [venv / "bin/quorate", "server", "upgrade", *options],
             env=os.environ | {HANDED_OVER: "1", "PATH": path, "PYTHONPATH": ""},

@@ -79,7 +79,13 @@ class Server:
         command = shlex.join([*self.as_root, "sh", "-c", script, "sh", *arguments])
         pipe = subprocess.PIPE
         process = subprocess.Popen(  # noqa: S603 - no shell here, and quoted for the one there
-            self._ssh(command), stdin=pipe, stdout=pipe, stderr=pipe, text=True, errors="replace"
+            self._ssh(command),
+            stdin=pipe,
+            stdout=pipe,
+            stderr=pipe,
+            text=True,
+            errors="replace",
+            start_new_session=True,  # neither Ctrl-C nor a closed terminal ends it halfway
         )
         if self.password is not None and process.stdin is not None:
             print(self.password, file=process.stdin, flush=True)

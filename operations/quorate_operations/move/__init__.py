@@ -9,6 +9,8 @@ target. So nobody changes anything there, and no mail is sent. A repeated move d
 and begins with a new backup.
 Rule 3: from then on the server holds the truth. A repeated move only runs the playbook again.
 Rule 4: a restore marks the folder first, because members may vote as soon as the site answers.
+Rule 5: once the checks have passed, a closed terminal ends nothing. Quorate is stopped here before
+it runs on the server, so it would run nowhere.
 """
 
 import shutil
@@ -34,7 +36,7 @@ from quorate_operations.cluster_folder import (
     WEB_SETTINGS,
     file_errors,
 )
-from quorate_operations.deploy import bootstrap
+from quorate_operations.deploy import bootstrap, hangup
 from quorate_operations.deploy import machine as remote
 from quorate_operations.deploy.ansible import Tools, require_programs
 from quorate_operations.deploy.health import wait_for_copy
@@ -128,7 +130,8 @@ def move(
             machine = Machine.survey(server)
             job.check_machine(machine, moved)
             remote.check_ports(server, machine, addresses)
-            return job.run(server, machine, moved)
+            with hangup.ignored():  # rule 5
+                return job.run(server, machine, moved)
 
 
 def lost_backups(folder: Path, target: str, chosen: Path | None) -> Source:

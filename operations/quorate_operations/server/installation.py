@@ -68,8 +68,17 @@ _MEMORY = "/dev/shm"  # noqa: S108 - only for a private folder with a random nam
 _WATCHDOG = 'trap "" HUP INT TERM; cat; rm -rf "$0"'
 # Prints what identifies a machine or container, whichever login has led there.
 _IDENTIFY = "cat /proc/sys/kernel/random/boot_id; readlink /proc/self/ns/net"
-# Holds the server's lock until its input ends.
-_LOCK = "exec flock --wait 10 /run/quorate-server.lock sh -c 'echo locked; exec cat'"
+# Holds the server's lock until its input ends. First it waits for any step of `services.sh` that an
+# interrupted command has left running.
+_LOCK = """
+flock /run/quorate-step.lock true
+exec flock --wait 10 /run/quorate-server.lock sh -c 'echo locked; exec cat'
+"""
+# Runs its input as a script with the arguments $1... `services.sh` detaches only from a file.
+_RUN_INPUT = """
+set -e; script=$(mktemp); trap 'rm "$script"' EXIT
+cat >"$script"; sh "$script" "$@"
+"""
 # Replaces the file $1 in HOME by the Base64 input, if all of its $2 bytes have arrived.
 _STORE = f"""
 set -e; umask 077; mkdir -p {HOME}; cd {HOME}
@@ -431,7 +440,8 @@ class Installation(ExitStack):
 
     def services(self, node: str, action: str) -> str:
         """Run an action of the playbooks' `services.sh` on a node's server."""
-        return self.hosts[node].server.run(role_script("services"), action, node)
+        server = self.hosts[node].server
+        return server.run(_RUN_INPUT, "detach", action, node, given=role_script("services"))
 
     def restart(self, node: str) -> None:
         """Restart a node, and wait until it is ready. The desks send no alert for that."""

@@ -1,7 +1,8 @@
 """Continuing with the one server that is left of three, by the rules of `quorate recover`."""
 
 import shutil
-from collections.abc import Callable
+from collections.abc import Callable, Generator
+from contextlib import contextmanager
 
 from quorate_client import NotDone, Profile
 from quorate_common.address import parse_address
@@ -17,6 +18,12 @@ from quorate_operations.server.installation import Installation
 from quorate_operations.server.settings import DESK_NODES, OWN_NAMES, public_names
 from quorate_proto.v1.members_pb2 import Member
 
+# Keeps the node $1 stopped until its input ends, which it does however this process exits.
+_KEEP_STOPPED = """
+trap '' PIPE
+systemctl stop "quorate-node@$1" && echo stopped && cat >/dev/null
+systemctl start "quorate-node@$1"
+"""
 # Replaces the folder of the node $1 by a copy of $2, and keeps the old one as $1.former.
 _SWAP = """
 set -e; cd /var/lib/quorate; rm -rf .new
@@ -38,16 +45,13 @@ def recover(servers: Installation, confirm: Callable[[Survey], None]) -> Install
         _check_others_are_down(servers, host, node)
         update_profile(servers.cluster, [Member(name=node)])
         gathered = servers.cluster / NODES / node
-        try:
-            host.server.run('systemctl stop "quorate-node@$1"', node)
+        with _stopped(host, node):
             shutil.copytree(node_folder / DATA, gathered / DATA, symlinks=True)
             disks = survey(servers.cluster)
             confirm(disks)
             recover_cluster(servers.cluster, disks)
             host.server.run(_SWAP, node, str(gathered))
             servers.deliver()
-        finally:
-            host.server.run('systemctl start "quorate-node@$1"', node)
 
     servers.settings[DESK_NODES] = [node] if servers.desks else []
     servers.settings[OWN_NAMES] = False
@@ -56,6 +60,15 @@ def recover(servers: Installation, confirm: Callable[[Survey], None]) -> Install
     installed = finish(servers)
     reminder = f"{node_folder}.former has names and ballots; delete it once all is well"
     return Installed(installed.link, (reminder, *installed.warnings))
+
+
+@contextmanager
+def _stopped(host: Host, node: str) -> Generator[None]:
+    """Stop a node for the block. It starts again even if this process is killed."""
+    with host.server.start(_KEEP_STOPPED, node) as keeper:
+        if keeper.stdout is None or "stopped\n" not in keeper.stdout:
+            raise NotDone(f"{node} cannot be stopped; see journalctl -u quorate-node@{node}")
+        yield
 
 
 def _check_others_are_down(servers: Installation, host: Host, node: str) -> None:

@@ -16,6 +16,7 @@ from quorate_client import LocalError, NotDone, Profile, UsageError
 from quorate_common.address import parse_address
 from quorate_operations.backups.receipt_keys import KeySource
 from quorate_operations.cluster_folder import BACKUP_KEY, NODES, SETTINGS, read_node_settings
+from quorate_operations.deploy import hangup
 from quorate_operations.deploy.machine import NODE_PORTS, WEB_PORTS, answering, closed_ports
 from quorate_operations.deploy.name_lookup import addresses_of
 from quorate_operations.deploy.ssh import Login
@@ -73,6 +74,14 @@ def add(servers: Installation, logins: Sequence[Login]) -> list[str]:
     servers.report("Checking the ports")
     for name in new:
         _check_ports(servers, name)
+    with hangup.deferred():  # halfway, the cluster lists nodes that do not run yet
+        _grow(servers, old, new)
+    _check_keys_are_backed_up(servers, old, new[0])
+    return list(_dependency_warnings(servers, new[0]))
+
+
+def _grow(servers: Installation, old: Sequence[str], new: Sequence[str]) -> None:
+    """Open the `old` servers to others, and set up the `new` ones."""
     address, _ = parse_address(Profile.load(servers.cluster).nodes[0].client)
     if is_loopback(address) or address in public_names(servers.settings):
         _move_to_own_name(servers, old[0])
@@ -88,8 +97,6 @@ def add(servers: Installation, logins: Sequence[Login]) -> list[str]:
     _admit(servers, without_node, old[0])
     servers.report(f"Setting up {' and '.join(new)}")
     servers.play("install")
-    _check_keys_are_backed_up(servers, old, new[0])
-    return list(_dependency_warnings(servers, new[0]))
 
 
 def _adapt_settings(servers: Installation, new: Sequence[str]) -> None:

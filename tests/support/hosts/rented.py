@@ -111,6 +111,18 @@ printf 'you ALL=NOPASSWD: ALL\\nDefaults !fqdn, env_keep += "UV_* QUORATE_*"\\n'
             self.words = passphrases[-1]
         return output
 
+    def start_in_terminal(self, command: str) -> None:
+        """Type a command into a terminal on n1. Its screen is /root/screen."""
+        script = """: >screen
+setsid script -qf -c 'bash --norc -i' screen >/dev/null 2>&1 \\
+    < <(exec 2>/dev/null; echo "$COMMAND"; exec sleep 900) &
+echo $! >terminal"""
+        self.console(script, COMMAND=command)
+
+    def close_terminal(self) -> None:
+        """Close that terminal's other end, as the SSH server does when a window closes."""
+        self["n1"].run("kill -KILL $(cat terminal)")
+
     def save_recovery(self, officer: HostedOfficer) -> None:
         assert "recovery file" in officer.open("/")
         self.recovery = officer.confirm("/settings/recovery", {}).raise_for_status().content

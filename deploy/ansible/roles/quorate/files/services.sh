@@ -1,10 +1,13 @@
 # Start, stop and check this machine's services. Each line of output names one change.
 #
-#   start NODE                  Start the node, the web server and Caddy. Restart the latter two for newer settings.
-#   start_office                The same for the desk and the backups, where they are configured.
-#   stop NODE                   Let Caddy send voters elsewhere, and stop all of Quorate.
-#   outdated NODE               Print "yes" if the node is down, or older than its package or settings.
-#   publish SECONDS DOMAIN...   Load Caddy's sites, and wait until they answer over HTTPS.
+#   start NODE                    Start the node, the web server and Caddy. Restart the latter two for newer settings.
+#   start_office                  The same for the desk and the backups, where they are configured.
+#   upgrade NODE SECONDS STEP...  Take these steps. If one fails, go back to the former programs.
+#   outdated NODE                 Print "yes" if the node is down, or older than its package or settings.
+#   publish SECONDS DOMAIN...     Load Caddy's sites, and wait until they answer over HTTPS.
+#   detach ACTION...              Run an action to its end, even if its caller or the connection dies.
+#
+# Every action that stops a service also starts it again, and is called through `detach`.
 #
 # Ansible's handlers are lost when a run is interrupted. This script compares each file with the
 # start of its service instead, so the next run finishes the work.
@@ -14,6 +17,8 @@ caddy_loaded=/etc/caddy/.quorate-loaded
 caddy_accounts=/var/lib/caddy/.local/share/caddy/acme
 package=/var/lib/dpkg/info/quorate.list
 web=/var/lib/quorate-web
+new_package=/var/cache/quorate.deb  # upgrade.yml copies these two
+package_script=/run/quorate-package.sh
 
 fail() {
     printf 'error: %s\n' "$1" >&2
@@ -106,6 +111,10 @@ start_office() {
         systemctl --quiet disable --now quorate-desk
         echo "disabled quorate-desk"
     fi
+    start_backups
+}
+
+start_backups() {
     if [ -e /etc/default/quorate-backup ]; then
         keep_current quorate-backup /etc/default/quorate-backup /etc/quorate-off-site.env
     fi
@@ -121,6 +130,65 @@ stop() {
         fi
     done
     echo "stopped quorate"
+}
+
+remove_by_hand() {
+    cd /etc/systemd/system
+    rm -f quorate-node@.service quorate-web.service ./*.wants/quorate-web.service ./*.wants/"quorate-node@$1.service"
+    mv /opt/quorate /opt/quorate.by-hand
+}
+
+put_package() { sh $package_script put $new_package; }
+
+# await_node NODE SECONDS
+await_node() {
+    deadline=$(($(date +%s) + $2))
+    until runuser -u quorate -- quorate-node health --config "/var/lib/quorate/$1/node.toml" >/dev/null 2>&1; do
+        [ "$(date +%s)" -lt $deadline ] || fail "$1 is not ready after $2 s" "quorate-node@$1"
+        sleep 1
+    done
+}
+
+# roll_back NODE: end with the services running, and print which programs they have.
+roll_back() {
+    sh "$0" stop "$1" >&2 || true
+    if sh $package_script roll_back "$1" >&2; then
+        echo "$1 has its former programs again"
+    else
+        echo "$1 keeps the new programs, since it has no former ones that open its data. Upgrade to a corrected version"
+    fi
+    sh "$0" start "$1" >&2 || true
+    sh "$0" start_office >&2 || true
+}
+
+upgrade() {
+    node=$1 seconds=$2 errors=$0.errors
+    shift 2
+    for step in "$@"; do
+        # In a shell of its own, because `set -e` does not hold in a function whose status is tested.
+        sh "$0" "$step" "$node" "$seconds" 2>"$errors" && continue
+        cause=$(grep -m 1 '^error: ' "$errors" || head -n 1 "$errors")
+        outcome=$(roll_back "$node" 2>>"$errors")
+        printf 'error: %s. %s\n' "${cause#error: }" "$outcome" >&2
+        cat "$errors" >&2
+        exit 1
+    done
+}
+
+# The action is a unit of systemd's, so it belongs to no terminal or login. Its output goes to files,
+# since a write to a closed pipe would end it. The lock makes a repeated command wait for it.
+detach() {
+    work=$(mktemp -d /run/quorate-step.XXXXXX)
+    cp "$0" "$work/services.sh"  # the caller deletes the original
+    touch "$work/output" "$work/errors"
+    status=0
+    systemd-run --quiet --collect --service-type=oneshot --description="Quorate: $*" --setenv=PATH="$PATH" \
+        --property=StandardOutput="file:$work/output" --property=StandardError="file:$work/errors" \
+        flock /run/quorate-step.lock sh "$work/services.sh" "$@" 2>"$work/systemd" || status=$?
+    cat "$work/output"
+    cat "$work/errors" "$work/systemd" >&2
+    rm -r "$work"
+    return $status
 }
 
 outdated() {

@@ -1,7 +1,7 @@
 - name: Start the services
   throttle: 1  # a web server may be restarted
   ansible.builtin.script:
-    cmd: services.sh start {{ inventory_hostname }}
+    cmd: services.sh detach start {{ inventory_hostname }}
     executable: /bin/sh
   register: started
   changed_when: started.stdout != ""
