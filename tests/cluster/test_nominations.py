@@ -3,10 +3,13 @@
 import logging
 import re
 import secrets
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from datetime import timedelta
 from functools import partial
 from io import BytesIO
+from threading import Event
+from unittest.mock import AsyncMock
 
 import pytest
 from PIL import Image
@@ -45,7 +48,7 @@ from support.clubs.nominating import (
     link_in,
     token_in,
 )
-from support.nodes.cluster import LocalCluster
+from support.nodes.cluster import LocalCluster, eventually
 from support.processes import programs
 from support.samples.photos import encoded, portrait
 from support.services.mail_server import HANG_UP, text_of
@@ -247,6 +250,26 @@ def test_forms_and_photos_of_one_member_are_limited(called):
     assert "is not a JPEG" in pages[0]
     assert "is not a JPEG" not in pages[-1]
     assert "Nothing was saved" in pages[-1]
+
+
+@extended
+def test_slow_photos_hold_up_no_other_form(called, monkeypatch):
+    release = Event()
+    photo = answers.prepare_photo(portrait("red"))
+    monkeypatch.setattr(answers, "prepare_photo", lambda _: release.wait() and photo)
+    receive = AsyncMock(wraps=nominate._receive)  # noqa: SLF001
+    monkeypatch.setattr(nominate, "_receive", receive)
+    phones = [called.phone(member) for member in (ANN, BEN)]
+    for phone in phones:
+        phone.stand()
+    with ThreadPoolExecutor(3) as threads:
+        try:
+            entries = [threads.submit(phone.send_entry, "", portrait("red")) for phone in phones]
+            eventually(lambda: receive.await_count == 2, "both photos have arrived")
+            threads.submit(lambda: called.phone(CYN).name(DAN)).result(timeout=30)
+        finally:
+            release.set()
+    assert all("Your answer is saved" in entry.result() for entry in entries)
 
 
 @extended

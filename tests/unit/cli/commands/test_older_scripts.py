@@ -103,13 +103,14 @@ def test_workbook_beyond_the_full_limit_is_still_refused(terminal):
 
 
 def test_election_file_may_name_a_photo_that_is_too_large_for_the_desk(terminal, monkeypatch):
-    monkeypatch.setattr(attachments, "MAX_SOURCE_PIXELS", 100)
+    limits = attachments.PHOTO_LIMITS._replace(memory_bytes=1 << 20)
+    monkeypatch.setattr(attachments, "PHOTO_LIMITS", limits)
     Image.new("RGB", (9, 9)).save("ada.webp")
     Path("chair.toml").write_text(WITH_PHOTO)
     # The fake cluster keeps no drafts. This command reads the whole file, and then names the next.
     _, err = terminal.ask("election", "announce", "chair.toml", exit_code=6)
     assert "by name: quorate election announce chair " in err
-    assert err.count("warning: a large WebP or progressive JPEG photo") == 1
+    assert err.count("warning: a photo takes much time or memory") == 1
     with pytest.raises(LocalError, match="save a smaller copy"):  # as at the desk
         attachments.prepare_photo(Path("ada.webp").read_bytes())
 

@@ -62,4 +62,6 @@ def _decode_jpeg(jpeg: bytes) -> tuple[bytes, int]:
     with JpegImageFile(BytesIO(jpeg)) as picture:
         if picture.width * picture.height > MAX_FRAME_PIXELS:
             raise ValueError("too large")
+        if picture.info.get("progressive"):  # no browser sends one, and it can take very long
+            raise ValueError("not a camera's frame")
         return picture.convert("L").tobytes(), picture.width

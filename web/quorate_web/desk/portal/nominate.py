@@ -98,6 +98,10 @@ class _UploadSlots(asyncio.Semaphore):
         super().__init__(UPLOAD_SLOTS)
 
 
+class _PhotoTurn(asyncio.Lock):
+    """Photos wait here for their turn, so that they leave one of the members' threads to forms."""
+
+
 @dataclass(frozen=True, kw_only=True)
 class TokenPage(Page):
     """The question for the code in a letter. It also answers a link that does not work."""
@@ -352,7 +356,8 @@ async def answer(visit: Visit) -> Response:
             return await _show(visit, nomination_id, form.fields, _TOO_OFTEN)
         if posted.is_too_large:
             return await _show(visit, nomination_id, form.fields, _TOO_LARGE)
-        await _as_member(visit, save)
+        async with visit.desk.state.of(_PhotoTurn) if posted.photo else nullcontext():
+            await _as_member(visit, save)
     except QuorateError as error:
         return await _show_failure(visit, nomination_id, form.fields, error)
     return _go(visit, NOMINATE_PATH, done="answered")
