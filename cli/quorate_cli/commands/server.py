@@ -500,7 +500,9 @@ def new_ca(
 
     Example: quorate server new-ca --without n3
     """
+    outage = "Voting stops briefly while each remaining node restarts. " if without else ""
     confirm(
+        f"{outage}"
         "Earlier backups will open only with your present recovery file. If a single server's is"
         " lost, first run `quorate server recovery-file`. Programs on other computers will need"
         " new files. Go on?",
