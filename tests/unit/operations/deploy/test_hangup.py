@@ -1,4 +1,4 @@
-"""A playbook outlasts a closed terminal, but neither Ctrl-C nor the death of its command."""
+"""Commands that stop services leave them running when their terminal closes."""
 
 import os
 import signal
@@ -6,10 +6,13 @@ import subprocess
 import sys
 from contextlib import contextmanager
 from pathlib import Path
+from unittest.mock import MagicMock
 
 import pytest
 
-from quorate_operations.deploy import hangup
+from quorate_operations import move
+from quorate_operations.deploy.ssh import Login
+from quorate_operations.workspace import Workspace
 from support.nodes.cluster import eventually
 
 COMMAND = """
@@ -22,6 +25,13 @@ PLAYBOOK = """#!/bin/sh
 cd "$HOME"; echo $$ >pid.new; mv pid.new pid
 until [ -e go-on ]; do sleep 0.02; done
 echo 'starting the services'; touch finished
+"""
+RECOVERY = """
+import os, signal, types
+from quorate_operations.deploy.ssh import Login, Server
+from quorate_operations.server.lost_majority import _stopped
+with _stopped(types.SimpleNamespace(server=Server(Login("here"), ())), "n1"):
+    os.killpg(0, signal.SIGKILL)
 """
 
 
@@ -73,14 +83,26 @@ def test_playbook_ends_with_an_interrupted_command(tmp_path, number):
     assert not (tmp_path / "finished").exists()
 
 
-def test_ignored_hangup_is_not_acted_on_afterwards():
-    hangups = []
-    former_handler = signal.signal(signal.SIGHUP, lambda number, _: hangups.append(number))
-    try:
-        with hangup.ignored():
-            signal.raise_signal(signal.SIGHUP)
-        assert hangups == []
-        signal.raise_signal(signal.SIGHUP)
-        assert hangups == [signal.SIGHUP]
-    finally:
-        signal.signal(signal.SIGHUP, former_handler)
+@pytest.mark.long
+def test_node_starts_again_when_a_recovery_is_killed(tmp_path):
+    calls = tmp_path / "calls"
+    systemctl = tmp_path / "systemctl"
+    systemctl.write_text(f'#!/bin/sh\necho "$@" >>{calls}\n')
+    systemctl.chmod(0o755)
+    environment = os.environ | {"PATH": f"{tmp_path}:{os.environ['PATH']}"}
+    command = [sys.executable, "-c", RECOVERY]
+    status = subprocess.call(command, env=environment, start_new_session=True)
+    assert status == -signal.SIGKILL
+    expected = "stop quorate-node@n1\nstart quorate-node@n1\n"
+    eventually(lambda: calls.read_text() == expected, "the node is started")
+
+
+def test_move_ignores_a_hangup_once_it_has_begun(tmp_path, monkeypatch):
+    for name in ("_Move", "Machine", "connect", "remote", "require_programs"):
+        monkeypatch.setattr(move, name, MagicMock())
+    job = move._Move.return_value  # noqa: SLF001
+    job.run.side_effect = lambda *_: signal.getsignal(signal.SIGHUP)
+    former_handler = signal.getsignal(signal.SIGHUP)
+    request = move.Request(login=Login("server"), restore=True)
+    assert move.move(Workspace.at(tmp_path / "club"), request, print, input) is signal.SIG_IGN
+    assert signal.getsignal(signal.SIGHUP) is former_handler
