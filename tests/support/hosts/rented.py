@@ -40,6 +40,7 @@ _ELECTION = """\
 name = "{name}"
 title = "{name}"
 groups = ["members"]
+codes = "lasting"
 close_by_hand = true
 ends = {ends:%Y-%m-%dT%H:%M:%SZ}
 {kind}
