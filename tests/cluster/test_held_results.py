@@ -178,7 +178,7 @@ def test_desk_reopens_and_publishes_whole_sets_while_a_node_is_dead(officer, ser
     with restored(backup, nodes=3) as (cluster, client), officer_at_desk(tmp_path) as desk:
         cluster.kill("n3")
         for name in ("first", "second"):
-            officer.type("election", "close", name, "--yes")
+            assert "It is held" in officer.type("election", "close", name, "--yes")
         assert "Decide what happens" in desk.open("/")
         assert desk.open("/restored").count("Held after the restore") == len(("first", "second"))
 

@@ -29,6 +29,7 @@ from quorate_client import (
 from quorate_client.api.elections import ElectionFeedApi
 from quorate_counting.definition import Definition
 from quorate_counting.rules import Majority, Quorum, Threshold
+from quorate_office.elections.restores import settle
 from quorate_operations.recovery.recover import restore
 from quorate_proto.signing.codes import derive_card_code, make_code
 from quorate_proto.signing.roll import Add
@@ -235,6 +236,8 @@ def test_members_who_race_their_holders_count_once_through_a_kill_and_a_restore(
     with new, Client(new.folder) as restored:
         assert restored.get_meeting("agm", numbers=True) == before
         assert restored.cast_vote(vote, NO, by=keys[1]).outcome == CastBallotOutcome.ALREADY_CAST
+        [noted] = restored.list_restores()
+        assert settle(restored, noted.restore_time.ToMicroseconds())
         assert counts(restored, vote)["counts"] == [*expected, 0]
         assert restored.check_in("agm", keys[2], present=False)
         assert restored.give_proxy("agm", 2, 3, holder_code=CODES[3]).derived

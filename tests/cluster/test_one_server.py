@@ -309,5 +309,6 @@ def test_the_recovery_file_and_the_target_bring_back_a_lost_server(club, officer
     assert "restored" in officer.text.lower()
     assert "needs a bare one" in run(f"! {restore} --yes", words)
     club.vote("plain", 3)
+    machine.run(f"{AT_DESK} election restored --done --yes")
     machine.run(f"{AT_DESK} election close plain --yes")
     assert club.votes_for_ann("plain") == 1 + 2 + 1 + 2

@@ -26,6 +26,12 @@ def check_voting_goes_on(user):
     assert counts(user, "picnic") == [[2, 1]]
 
 
+def check_election_is_held_until_reopened(user):
+    assert user.ask("election", "close", "picnic", "--yes")["held"]
+    assert "it is held" in user.run("election", "result", "picnic", status=REJECTED).stderr
+    user.run("election", "reopen", "picnic", "--for=1d", "--yes")
+
+
 def check_record(user, election):
     record, fingerprint = f"{election}.qrecord", expected(user)["fingerprints"][election]
     user.run("audit", record, "--election", fingerprint, "--roll", "codes.csv")
@@ -78,20 +84,21 @@ def test_a_restore_annuls_only_the_sealed_election_without_a_board(user):
         with user.cluster():
             check_reports(user, "voter list", "election result", "vote --check")
             check_roll(user)
+            check_election_is_held_until_reopened(user)
             check_voting_goes_on(user)
             user.fetch_record("budget", "final.json")
     check_record(user, "budget")
 
 
-@pytest.mark.parametrize("release", ["dc8bcef"])  # the nodes of later ones know of restores
+@pytest.mark.parametrize("release", ["dc8bcef"])
 @pytest.mark.extended
-def test_a_recovery_writes_nothing_that_the_releases_nodes_cannot_read(user):
+def test_a_recovery_of_disks_from_before_format_6_notes_its_loss(user):
     for lost in ("n2", "n3"):
         shutil.rmtree(user.folder / "cluster/nodes" / lost / "data")
     with kept_ports():
         user.run("recover", "cluster", "--yes")
     [state] = user.folder.glob("cluster/nodes/n1/data/beginning-*")
-    assert not load([state.read_bytes()]).restores
+    assert load([state.read_bytes()]).restores
 
 
 @pytest.mark.parametrize("release", RELEASES[:1])
@@ -103,6 +110,7 @@ def test_a_backup_is_restored_and_its_elections_go_on(user):
         with user.cluster():
             check_reports(user, "voter list", "election list", "election result", "vote --check")
             check_roll(user)
+            check_election_is_held_until_reopened(user)
             check_voting_goes_on(user)
             assert (done["annulled"], done["to_annul"]) == ([], ["merger", "statutes"])
             for name in done["to_annul"]:

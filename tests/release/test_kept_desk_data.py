@@ -117,4 +117,5 @@ def test_the_encrypted_backup_restores_the_cluster_and_the_folder(user):
     with kept_ports(), restored.cluster():
         check_store_is_fine(restored)
         check_reports(restored)
+        restored.run("election", "restored", "--done", "--yes")
         check_mail_and_voting_go_on(restored)

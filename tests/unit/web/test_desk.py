@@ -628,7 +628,9 @@ def test_a_result_that_is_being_counted_can_be_published_in_a_moment(
     desk: TestClient, cluster: OfficeStandIn
 ) -> None:
     cluster.elections["lunch"], cluster.outcome = LUNCH, ActionOutcome.ELECTION_OPEN
-    told = desk.post("/election/publish", data={"name": "lunch", "id": "1"}).text
+    data = {"name": "lunch", "id": "1"}
+    assert "Tick the box" in desk.post("/election/publish", data=data).text
+    told = desk.post("/election/publish", data=data | {"sure": "yes"}).text
     assert "being counted" in told
     [path] = re.findall(r'<form method="post" action="([^"]*)"', told)
     again = dict(re.findall(r'type="hidden" name="(\w+)" value="([^"]*)"', told))

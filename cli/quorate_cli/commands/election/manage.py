@@ -50,6 +50,11 @@ from quorate_office.publishing import find_publication
 from quorate_office.refusal import describe_awaited_paper
 from quorate_proto.signing.actions import ID_BYTES
 
+_HELD = (
+    "It is held, because a restore may have lost ballots; see `quorate election restored`. "
+    "Elections that end after `quorate election restored --done` are not held."
+)
+
 
 @with_settings
 def extend(  # noqa: PLR0913 - two ways to say when
@@ -151,6 +156,9 @@ def close(
         lines = [f"closed: {name}"]
         with suppress(QuorateError):  # it is closed all the same
             election = election_or_set(client, name)
+            if election.held:
+                document["held"] = True
+                lines.append(_HELD)
             if election.paper.awaited:
                 lines.append(f"next: {describe_awaited_paper(election)}")
                 document["paper_deadline"] = format_iso(election.paper.deadline.ToDatetime(UTC))

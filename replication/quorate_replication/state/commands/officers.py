@@ -65,7 +65,7 @@ from quorate_replication.state.commands import (
 )
 from quorate_replication.state.commands.audit_rows import action_row, can_name_officer, chain_of
 from quorate_replication.state.commands.voting import extend, withdraw
-from quorate_replication.state.election import Election, holds
+from quorate_replication.state.election import Election, Hold, holds
 from quorate_replication.state.electorates import Electorate
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.paper import Paper
@@ -385,6 +385,8 @@ def _publish(
     """Publish a result that the definition or a restore holds back for an officer."""
     if batch.version >= DataFormat.V10 and holds(election, ContestBox) and state.is_held(election):
         return restores.publish(state, election)
+    if election.hold is Hold.INCOMPLETE:  # as with `publish_by_hand`, a second time changes nothing
+        return Outcome.ACCEPTED
     if not holds(election, ContestBox) or not election.box.terms.publish_by_hand:
         return Outcome.NOT_BY_HAND
     if not election.box.result:

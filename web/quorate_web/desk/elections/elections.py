@@ -117,6 +117,8 @@ async def annul(ctx: DeskContext) -> Response:
 @desk_page
 async def publish(ctx: DeskContext) -> Response:
     """Publish the result."""
+    if not confirmed(ctx):
+        return await ask_to_confirm(ctx)
     return await submit(ctx, partial(manage.publish, action_id=ctx.action_id))
 
 

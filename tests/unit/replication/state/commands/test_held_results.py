@@ -154,6 +154,7 @@ def test_publishing_counts_everybody_without_a_ballot_and_forgets_who_answered_w
     assert not club.election("board").box.answers
     assert club.state.forgetting.counter > before
     assert late(club, reopen()) is Outcome.NOT_HELD
+    assert late(club, publish()) is Outcome.ACCEPTED
 
     assert late(club, record_result(club.state)) is Outcome.ACCEPTED
     assert club.election("board").box.published
