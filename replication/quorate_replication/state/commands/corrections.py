@@ -69,7 +69,8 @@ def corrections_of(state: StateStore, election: Election) -> Summary:
         extensions = tuple(history.extensions)
         closed_early = history.closed_early
     elif holds(election, ContestBox) and not election.annulled_because:
-        planned_end_us = max([election.box.terms.ends_us, *extensions])
+        # The last end that was set counts: after a reopening, it need not be the latest one.
+        planned_end_us = extensions[-1] if extensions else election.box.terms.ends_us
         closed_early = election.end_us < planned_end_us and not have_all_voted(state, election)
     remarks = [
         SignedRemark(row, state.signed.signers.certificate(row.by))

@@ -128,6 +128,15 @@ def test_reopened_election_counts_each_voter_once_and_is_not_held_again():
     assert counts(club) == [1, 1, 0]
 
 
+def test_election_that_was_closed_by_hand_and_reopened_has_not_ended_early():
+    club = Club()
+    club.announce(close_by_hand=True)
+    restore(club, at_us=NOON + 1)
+    assert late(club, act("close", name="board"), NOON + 2) is Outcome.ACCEPTED
+    assert late(club, reopen(END - 1), NOON + 3) is Outcome.ACCEPTED
+    assert not queries.find(club.state, "board", INSIDER).corrections.closed_early
+
+
 def test_reopening_keeps_the_forgetting_counter_equal_on_a_node_that_loads_a_snapshot():
     club = held_club()
     before = club.state.forgetting.counter
