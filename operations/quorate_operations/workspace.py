@@ -166,10 +166,6 @@ class Workspace:
         has_another = settings.get("portal_url") or settings.get("portal_upstream")
         return settings.get("portal") is True and not has_another
 
-    def is_portal_switched_off(self) -> bool:
-        """Return whether the officer has chosen to have no portal. Raises LocalError."""
-        return read_web_settings(self.cluster).get("portal") is False
-
     def set_portal(self, *, is_on: bool) -> None:
         """Remember whether to run the portal. Raises LocalError."""
         settings = read_web_settings(self.cluster)

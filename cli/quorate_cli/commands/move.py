@@ -67,7 +67,7 @@ def move(  # noqa: PLR0913 - one argument per option
         typer.Option(
             "--portal/--no-portal",
             help="Let members ask for their link and give proxies, on the voting site. It is"
-            " remembered. Default: on, unless you have switched it off.",
+            " remembered. Default: as in the folder, or on the lost server.",
         ),
     ] = None,
     restore: Annotated[

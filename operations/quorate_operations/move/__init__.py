@@ -35,6 +35,7 @@ from quorate_operations.cluster_folder import (
     PROFILE,
     WEB_SETTINGS,
     file_errors,
+    read_web_settings,
 )
 from quorate_operations.deploy import bootstrap, hangup
 from quorate_operations.deploy import machine as remote
@@ -44,9 +45,11 @@ from quorate_operations.deploy.host_list import has_public_ca, literal, text_of,
 from quorate_operations.deploy.inventory import check_domains
 from quorate_operations.deploy.machine import NODE, Machine
 from quorate_operations.deploy.ssh import Login, Server, connect
+from quorate_operations.members.inheritance import has_any_portal, portable_site_settings
 from quorate_operations.move import new_desk, old_folder
 from quorate_operations.moved import LOCK, Moved
 from quorate_operations.provision import Ports, plan_machines
+from quorate_operations.recovery.former_settings import FormerSettings
 from quorate_operations.recovery.recover import Restored, restore
 from quorate_operations.supervisor.before_start import LockHeld, check_owner, file_lock
 from quorate_operations.workspace import Workspace
@@ -57,7 +60,16 @@ LOG = "move.log"
 _DOMAIN = "quorate_domain"
 _DESK_DOMAIN = "quorate_desk_domain"
 _PORTAL = "quorate_portal"
+_WEB = "quorate_web"
 _OFF_SITE = "quorate_backup_off_site"
+_KEPT = (
+    _WEB,
+    "quorate_backup_every",
+    "quorate_backup_keep",
+    "quorate_certificate_days",
+    "quorate_security_updates",
+)
+"""The lost server's settings that fit any other server, under whichever name."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -185,8 +197,9 @@ class _Move:
         if not domain:
             raise LocalError("name the voting site with --domain, such as vote.example.org")
         if not stored and (self._workspace.cluster / WEB_SETTINGS).exists():
-            stored["quorate_web"] = literal(old_folder.site_settings(self._workspace))
-            stored[_PORTAL] = not self._workspace.is_portal_switched_off()
+            site = read_web_settings(self._workspace.cluster)
+            stored[_WEB] = literal(portable_site_settings(site))
+            stored[_PORTAL] = has_any_portal(site)
         if request.portal is not None:
             stored[_PORTAL] = request.portal
         if request.without_off_site:
@@ -258,8 +271,7 @@ class _Move:
         target = self._request.off_site
         if target is None or self._request.restore or not shutil.which("rclone"):
             return
-        if caveat := check_target(target):
-            self._report(f"Warning: {caveat}")
+        check_target(target)
 
     def _move_site(self, server: Server, machine: Machine) -> Moved:
         """Bring the voting site to the server, without desk and off-site target (rule 2)."""
@@ -292,9 +304,20 @@ class _Move:
             restored = self._new_cluster(source, key)
         except LocalError as error:
             raise LocalError(f"{error}. To choose a backup, add --backup FILE") from error
+        self._keep_settings(restored.settings)
         if not is_shared(self._desk):  # a shared desk has its settings in the cluster
             new_desk.fit_desk(self._desk, self._cluster, self._site, self._workspace.folder)
         return restored
+
+    def _keep_settings(self, former: FormerSettings) -> None:
+        """Take the lost server's settings from its backup, where the host list does not say."""
+        kept = {name: former.server[name] for name in _KEPT if name in former.server}
+        if former.had_portal is not None:
+            kept[_PORTAL] = former.had_portal
+        if former.site:
+            kept[_WEB] = portable_site_settings(former.site)
+        for name, value in kept.items():
+            self._settings.setdefault(name, literal(value))
 
     def _stored_backup_key(self) -> Path | None:
         for folder in (self._cluster, self._folder):

@@ -15,7 +15,7 @@ from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_operations.backups.keys import ensure_backup_key
 from quorate_operations.backups.schedule import Schedule
 from quorate_operations.backups.scheduler import Scheduler
-from quorate_operations.cluster_folder import BACKUP_RECIPIENT, read_web_settings
+from quorate_operations.cluster_folder import BACKUP_RECIPIENT
 from quorate_operations.pki.due import renew_due
 from quorate_operations.processes.process_table import running_nodes
 from quorate_operations.processes.tasks import wait_first
@@ -23,16 +23,6 @@ from quorate_operations.supervisor import run_up, shut_down
 from quorate_operations.supervisor.events import Event, Ready
 from quorate_operations.workspace import Workspace
 
-_SITE_SETTINGS = (
-    "organisation",
-    "contact",
-    "language",
-    "time_zone",
-    "region",
-    "shares_word",
-    "colour",
-    "limits",
-)
 _MAX_NAMED = 10
 
 T = TypeVar("T")
@@ -131,12 +121,6 @@ def _with_only_nodes(workspace: Workspace, work: Callable[[], T]) -> T:
     if not results:  # `run_up` has caught a signal
         raise KeyboardInterrupt
     return results[0]
-
-
-def site_settings(workspace: Workspace) -> dict[str, object]:
-    """Return the settings of the voting site that do not depend on the machine."""
-    settings = read_web_settings(workspace.cluster)
-    return {name: settings[name] for name in _SITE_SETTINGS if settings.get(name)}
 
 
 def opening_keys(workspace: Workspace) -> list[Path]:

@@ -45,7 +45,6 @@ def test_a_new_folder_has_the_portal_until_it_is_switched_off(made):
     made.set_portal(is_on=False)
     made.ensure_cluster()
     assert not made.has_portal()
-    assert made.is_portal_switched_off()
 
 
 def test_a_folder_of_an_earlier_release_has_no_portal_until_it_is_switched_on(tmp_path):
@@ -54,7 +53,6 @@ def test_a_folder_of_an_earlier_release_has_no_portal_until_it_is_switched_on(tm
     workspace.ensure_cluster()
     workspace.set_public_url("https://vote.example.org")
     assert not workspace.has_portal()
-    assert not workspace.is_portal_switched_off()
     workspace.set_portal(is_on=True)
     assert workspace.has_portal()
 

@@ -18,6 +18,7 @@ from quorate_operations.deploy.ssh import Login
 from quorate_operations.move import old_folder
 from quorate_operations.moved import Moved
 from quorate_operations.provision import Ports, plan_machines, provision
+from quorate_operations.recovery.former_settings import FormerSettings
 from quorate_operations.server import (
     adopt,
     install,
@@ -242,6 +243,29 @@ def test_a_move_needs_a_bare_server_or_its_own(tmp_path, machine, moved_to, mess
     moved = Moved("old", "https://old.invalid", "", moved_to) if moved_to else None
     with pytest.raises(LocalError, match=message):
         job.check_machine(machine, moved)
+
+
+@pytest.mark.parametrize("portal", [None, False, True])
+def test_a_move_keeps_the_sites_limits_and_adds_no_portal(tmp_path, portal):
+    (tmp_path / "cluster").mkdir()
+    setting = "" if portal is None else f"portal = {str(portal).lower()}"
+    (tmp_path / "cluster/web.toml").write_text(f"{setting}\n[limits]\nconnections = 9\n")
+    settings = new_move(tmp_path, {})._settings  # noqa: SLF001
+    assert settings["quorate_portal"] is bool(portal)
+    assert settings["quorate_web"] == {"limits": {"connections": 9}}
+
+
+def test_a_lost_servers_settings_come_from_its_backup_unless_the_host_list_has_them(tmp_path):
+    job = new_move(tmp_path, {"quorate_backup_every": "10m"})
+    lost = {"quorate_portal": False, "quorate_backup_every": "1h", "quorate_backup_keep": "7d"}
+    job._keep_settings(FormerSettings({}, {}, lost, is_course_login_off=False))  # noqa: SLF001
+    assert job._settings.items() >= (lost | {"quorate_backup_every": "10m"}).items()  # noqa: SLF001
+
+
+def new_move(folder, host_list):
+    tools = SimpleNamespace(report=None, read_host_list=lambda _: {"n1": host_list})
+    request = move.Request(login=NEW_SERVER, domain="vote.invalid")
+    return move._Move(Workspace.at(folder), request, tools, folder / "server")  # noqa: SLF001
 
 
 def test_a_folder_does_not_move_during_a_meeting(template, monkeypatch):
