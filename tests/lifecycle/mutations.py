@@ -130,7 +130,7 @@ MUTATIONS = {
         )
     ],
     "new-surname-votes-twice": [
-        _edit("quorate_office.roll", "return Questions(", "return Questions() or Questions(")
+        _edit("quorate_office.roll", "if self.lost_columns:", "self = Questions()\n    if False:")
     ],
     "new-code-leaves-link-working": [
         _edit(
