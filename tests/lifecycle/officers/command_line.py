@@ -15,8 +15,6 @@ CODES = "--codes=letters.csv"
 TRUSTEES = ("first", "second")
 TELLERS = ("Tess Teller", "Tom Tally")
 QUESTION = "Who shall it be?"
-ACCESS = {"codes": "election", "audience": "members"}
-"""The settings that give an election or a meeting its own electorate."""
 _HAND_OPTIONS = {"Yes": "--for", "No": "--against", "Abstain": "--abstain"}
 
 
@@ -80,7 +78,7 @@ def _election_file(election):
     if election.counts_every_ballot:
         terms |= {"small": "accept", "min_class": 1}
     if election.has_electorate:
-        terms |= ACCESS | {"latecomers": LATECOMERS}
+        terms["latecomers"] = LATECOMERS
         if election.officers_see_voters:
             terms["officers_see_voters"] = True
     if election.paper_days:
@@ -396,8 +394,6 @@ class CommandLine:
             "weighted": meeting.weighted,
             "max_proxies": MAX_PROXIES,
         }
-        if self.world.club.has_electorates:
-            terms |= ACCESS
         if meeting.takes_paper:
             terms["paper"] = True
         file = self.world.scratch / "meeting.toml"
