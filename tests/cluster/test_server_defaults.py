@@ -25,8 +25,8 @@ pytestmark = [
 OWNER, DESK = 12345, "https://desk.example.org"
 # Any user can read the package's libraries. These may lie below a private folder, such as tox's.
 PROGRAM = """
-import encodings.utf_8_sig, encodings.utf_16_le  # other users may be unable to read this Python
-import os, pathlib, sys
+import encodings, os, pathlib, sys  # other users may be unable to read this Python
+encodings.__path__ = [f"/proc/self/fd/{os.open(encodings.__path__[0], os.O_RDONLY)}"]
 sys.path = [f"/proc/self/fd/{os.open(it, os.O_RDONLY)}" for it in sys.path if os.path.isdir(it)]
 from quorate_cli.main import main
 from quorate_operations import packaged
@@ -84,7 +84,7 @@ def test_an_officers_command_says_where_to_run_it_and_works_there(run):
     refusal = run("election list")
     [folder] = re.findall(r"`cd (\S+)`", refusal)
     [options] = re.findall(r"`runuser -u quorate-office -- quorate (.*)`", refusal)
-    assert "elections" in json.loads(run(f"{options} election list --json", OWNER, folder))
+    assert json.loads(run(f"{options} election list --json", OWNER, folder)) == []
 
 
 @pytest.mark.extended
