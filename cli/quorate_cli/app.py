@@ -21,6 +21,7 @@ from typer.models import CommandInfo, TyperInfo
 
 from quorate_cli import streams
 from quorate_cli.command_table import (
+    CHANGING_OPTIONS,
     COMMANDS,
     FIRST_COMMANDS,
     OLD_COMMANDS,
@@ -343,7 +344,8 @@ def _with_intent(path: str, function: Callable[..., object]) -> Callable[..., ob
 
     @functools.wraps(function)
     def wrapper(*args: object, **kwargs: object) -> object:
-        is_reading = is_reader or kwargs.get("dry_run")
+        is_changing = any(kwargs.get(option) for option in CHANGING_OPTIONS)
+        is_reading = (is_reader and not is_changing) or kwargs.get("dry_run")
         with migration_choice.only_reading() if is_reading else nullcontext():
             return function(*args, **kwargs)
 

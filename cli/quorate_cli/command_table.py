@@ -231,6 +231,8 @@ READING_COMMANDS = {
 They, and every dry run, get a copy of a store of an older version. Any other command migrates it
 before its first step, so that a refusal leaves nothing half done.
 """
+CHANGING_OPTIONS = ("repair", "run")
+"""The parameters with which one of those commands is no reader."""
 
 OLD_COMMANDS = {
     "election": {

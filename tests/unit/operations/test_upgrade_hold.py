@@ -1,6 +1,7 @@
 """Setting and releasing a hold in folders and volumes, and the doctor's view. No node runs."""
 
 import json
+import re
 import shlex
 import shutil
 from pathlib import Path
@@ -123,3 +124,12 @@ def test_under_compose_a_refilled_volume_gets_the_hold_until_its_release(tmp_pat
     assert [read_hold(volumes.nodes / name / "node") for name in NAMES] == [Hold(PREVIOUS)] * 3
     assert main([*init, "--release"]) == 0
     assert not list(tmp_path.rglob(HOLD_FILE))
+
+
+def test_under_compose_a_trial_keeps_the_desks_image_and_container() -> None:
+    text = (Path(__file__).parents[3] / "docker-compose.yml").read_text()
+    services = dict(re.findall(r"^  ([\w-]+):.*\n((?:    .*\n)+)", text, re.MULTILINE))
+    assert "QUORATE_TRIAL" in services["init"].partition("build:")[0]
+    assert "image:" not in services["desk"]
+    assert "&tool\n  image: ${QUORATE_IMAGE:-quorate:local}\n" in text
+    assert "depends_on" not in services["link"]
