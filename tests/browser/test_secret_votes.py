@@ -74,7 +74,8 @@ def audited(hall, record, charter):
 
 
 def close(hall, vote):
-    votes.close_vote(hall.client, hall.client.get_meeting(hall.name).vote(vote))
+    opened = hall.client.get_meeting(hall.name).vote(vote)
+    votes.close_vote(hall.client, opened, accepts=lambda _: True)
 
 
 def test_phones_vote_and_another_machine_takes_over(chromium, run, served, hall, tmp_path):
