@@ -7,6 +7,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from quorate_client import Client, LocalError
+from quorate_client.sealed.definition import weights_in
 from quorate_common.messages import Message
 from quorate_common.sample_members import GROUP, is_practice
 from quorate_counting.definition import Definition
@@ -25,6 +26,7 @@ from quorate_office.roll.unfinished_import import import_warnings
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.sealed.setups import named_members
 from quorate_office.store.locks import is_shared
+from quorate_office.terms import LACKS_WEIGHTING, lacks_weighting
 from quorate_proto.signing.electorate import MAX_ENTRIES
 from quorate_record.anonymity import ordinary_weights_warning
 from quorate_record.formats import definition as sealed
@@ -57,6 +59,9 @@ def capacity_warnings(
         if not says_runoff(definition.title):  # that must have the first round's groups
             warnings += left_out_warnings(directory.counts().by_group, definition.groups)
         counts = directory.counts(definition.groups)
+        if counts.is_weighted and not is_sealed:  # a secret ballot is refused before it is shown
+            weights = weights_in(directory.count_signed(), definition.groups)
+            warnings += [LACKS_WEIGHTING] if lacks_weighting(definition, weights) else []
         if definition.named_voters:
             without_email = sum(not member.email for member in voters)
             counts = counts._replace(total=len(voters), without_email=without_email)

@@ -22,6 +22,7 @@ from typing import Final, NamedTuple
 
 from quorate_client import Client, LocalError, Meeting, WrittenElection
 from quorate_client.errors import local_error
+from quorate_common.messages import Message
 from quorate_common.sample_members import GROUP, is_practice
 from quorate_counting.definition import (
     ELECTION_CODES,
@@ -41,6 +42,10 @@ USUAL_CODES = ELECTION_CODES
 USUAL_AUDIENCE = MEMBERS
 USUAL_QUORUM_COUNTS: Final = "represented"
 _IN_A_FILE = "write weighted = true to count them, or weighted = false for one vote each"
+LACKS_WEIGHTING = Message(
+    f"members have different weights, so it does not open until you choose: {_IN_A_FILE}",
+    code="weights-unconfirmed",
+)
 VOTES_LACK_WEIGHTING = (
     f"members have different weights, so no vote opens until you choose: in the meeting's file, "
     f"{_IN_A_FILE}, and run `quorate meeting create FILE --replace`; or give a new vote "
@@ -147,12 +152,15 @@ def _states_weighting(definition: Definition) -> bool:
     return all(question.weighted is not None for question in definition.questions)
 
 
-def require_weighting(
-    definition: Definition, weights: Collection[int], advice: str = _IN_A_FILE
-) -> None:
-    """Raise LocalError by rule 4. `weights` are those that its voters have."""
-    if len(weights) > 1 and not _states_weighting(definition):
-        raise local_error(f"members have different weights; {advice}", code="weights-unconfirmed")
+def lacks_weighting(definition: Definition, weights: Collection[int]) -> bool:
+    """Return whether rule 4 keeps it from opening. `weights` are those that its voters have."""
+    return len(weights) > 1 and not _states_weighting(definition)
+
+
+def require_weighting(definition: Definition, weights: Collection[int]) -> None:
+    """Raise LocalError if rule 4 keeps it from opening."""
+    if lacks_weighting(definition, weights):
+        raise LocalError(LACKS_WEIGHTING)
 
 
 def require_openable(written: WrittenElection, weights: Collection[int]) -> None:

@@ -3,11 +3,13 @@
 import shlex
 import shutil
 from datetime import UTC, datetime, timedelta
+from io import StringIO
 from pathlib import Path
 from secrets import token_bytes
 
 import pytest
 
+from quorate_cli.options import prompts
 from quorate_client import ActionOutcome, Client, SealedStage
 from quorate_counting.rules import Quorum, Threshold
 from quorate_office.election_toml import read_election_file
@@ -126,6 +128,9 @@ def test_weights_that_arrive_after_the_draft_keep_it_shut_until_the_file_chooses
     secret = write(f"{HELD}\nquorum = {{ at_least = 1, by = 'weight' }}", "secret")
     assert "write weighted = true" in club.run(f"election announce {secret} --yes", LOCAL_ERROR)
     assert not club.client.list_elections()
+    assert "does not open until" in club.run(f"election draft {write(ORDINARY)}")
+    by_heads = write(f"{ORDINARY}\nweighted = false")
+    assert "weights" not in club.run(f"election draft {by_heads}")
 
     announce(club, f"{ORDINARY}\nweighted = true")
     for member, choice in (("Ada", "Yes"), ("Bob", "No"), ("Cyd", "No")):
@@ -143,6 +148,15 @@ def test_create_among_unequal_weights_needs_an_option(club, option, by_weight):
     club.run(f"{line} {option}")
     definition = club.client.get_election_details("roof").definition
     assert definition.counts_by_weight == by_weight
+
+
+@pytest.mark.parametrize(("answer", "by_weight"), [("w", True), ("O", False)])
+def test_create_among_unequal_weights_asks_in_a_terminal(club, monkeypatch, answer, by_weight):
+    club.enroll(UNEQUAL)
+    monkeypatch.setattr(prompts, "in_terminal", lambda: True)
+    monkeypatch.setattr("sys.stdin", StringIO(f"yes\n{answer}\n"))
+    club.run("election create roof --group members --choice Ann --choice Ben --for 1h --yes")
+    assert club.client.get_election_details("roof").definition.counts_by_weight == by_weight
 
 
 def test_meetings_vote_among_unequal_weights_stays_shut_until_the_file_chooses(club):

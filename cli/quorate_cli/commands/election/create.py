@@ -1,12 +1,14 @@
 """Elections with one question: `quorate election create`, and `creators`, who may use it."""
 
 from collections.abc import Sequence
+from dataclasses import replace
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Annotated
 
 import typer
 
+from quorate_cli.options import prompts
 from quorate_cli.options.actions import (
     action_id,
     interrupt_hint,
@@ -260,7 +262,10 @@ def _create_as_officer(  # noqa: PLR0913 - an election, and where its codes go
 ) -> str:
     """Draft and announce the election. A repeated command resumes where it stopped."""
     name = written.name
+    groups = written.definition.groups
     folder = officer_folder(codes_file)
+    if terms.lacks_weighting(written.definition, count_weights(client, groups, folder)):
+        written = _with_chosen_weighting(written)
     written = terms.settle(client, folder, written)
     definition = written.definition
     so_far = progress_of(settings, client, written)
@@ -269,8 +274,6 @@ def _create_as_officer(  # noqa: PLR0913 - an election, and where its codes go
     _refuse_ambiguities(definition)
     codes = load_codes(codes_file) if definition.codes else None
     require_code_list(client, codes, definition.codes)
-    weights = count_weights(client, definition.groups, folder)
-    terms.require_weighting(definition, weights, "give --weighted or --one-vote-each")
     had_warnings = False
     if not so_far.is_drafted:
         had_warnings = _confirm_warnings(client, written, None, yes=yes)
@@ -286,6 +289,21 @@ def _create_as_officer(  # noqa: PLR0913 - an election, and where its codes go
     with retry_hint(settings, ["election", "list"], "election", "create", *again):
         require_done(drafting.create(client, written, codes=codes))
     return "CREATED"
+
+
+def _with_chosen_weighting(written: WrittenElection) -> WrittenElection:
+    """Ask how ballots count among unequal weights, unless --one-vote-each has said it."""
+    if written.ignores_weights:
+        return written
+    if not prompts.in_terminal():
+        raise LocalError("members have different weights; give --weighted or --one-vote-each")
+    question = "Members have different weights. Count (w) by weight, or (o) one vote each? "
+    answer = ""
+    while answer not in {"w", "o"}:
+        answer = prompts.ask(question).casefold()
+    if answer == "o":
+        return replace(written, ignores_weights=True)
+    return replace(written, definition=replace(written.definition, weighted=True))
 
 
 def _refuse_ambiguities(definition: Definition) -> None:
