@@ -47,8 +47,11 @@ class Outcome(NamedTuple):
     people: frozenset[Person]
 
 
+LISTS = ("CHANGELOG.md", "docs/reference/versions.md")
+
+
 class Correction(NamedTuple):
-    """A difference from some releases. `listed` is its wording in docs/reference/versions.md.
+    """A difference from some releases. `listed` is its wording in one of the `LISTS`.
 
     Today's outcome is that of the release `like`, or else a refusal that changes nothing.
     """
@@ -283,5 +286,5 @@ def test_two_imports_end_as_they_did(replay, case, commit):
 
 @pytest.mark.parametrize("correction", CORRECTIONS + AFTER_AN_UPGRADE, ids=lambda each: each.listed)
 def test_each_correction_is_listed_for_users(correction):
-    assert correction.listed in (REPOSITORY / "docs/reference/versions.md").read_text("utf-8")
+    assert any(correction.listed in (REPOSITORY / page).read_text("utf-8") for page in LISTS)
     assert any(map(correction.applies, CASES))
