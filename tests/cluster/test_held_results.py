@@ -97,7 +97,7 @@ def first_cluster(officer, nodes=1):
 @contextmanager
 def restored(backup, nodes=1, **options):
     Path("cluster").rename("lost")
-    make = partial(restore, backup, **options)
+    make = partial(restore, backup, key=Path("lost/backup.key"), **options)
     with (
         LocalCluster(Path("cluster").absolute(), nodes=nodes, make=make) as cluster,
         Client("cluster") as client,

@@ -232,7 +232,8 @@ def test_members_who_race_their_holders_count_once_through_a_kill_and_a_restore(
     assert counts(client, vote)["counts"] == [*expected, 0]
     cluster.same_digest()
 
-    new = LocalCluster(tmp_path / "new", nodes=1, make=partial(restore, backup.path))
+    make = partial(restore, backup.path, key=cluster.folder / "backup.key")
+    new = LocalCluster(tmp_path / "new", nodes=1, make=make)
     with new, Client(new.folder) as restored:
         assert restored.get_meeting("agm", numbers=True) == before
         assert restored.cast_vote(vote, NO, by=keys[1]).outcome == CastBallotOutcome.ALREADY_CAST
