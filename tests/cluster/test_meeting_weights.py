@@ -11,7 +11,7 @@ from quorate_cli.main import main
 from quorate_client import Client, VoteState
 from quorate_office.meetings import weighting
 from quorate_office.meetings.votes import draft_of, motion
-from quorate_office.roll.credentials import CodeList
+from support.clubs.electorates import codes_of
 from support.nodes.cluster import LocalCluster, eventually
 from support.pages.scriptless_officer import officer_at_desk
 
@@ -62,9 +62,9 @@ class Chair:
 
     def cast(self, meeting, **choices):
         client = self.client
-        vote, letters = client.get_meeting(meeting).current, CodeList(Path("letters.csv"))
+        vote, codes = client.get_meeting(meeting).current, codes_of(client, Path(), meeting)
         for name, choice in choices.items():
-            by, file = client.voter_by_code(code=letters[name].code), Path(f"{vote.name}.{name}")
+            by, file = client.voter_by_code(code=codes[name]), Path(f"{vote.name}.{name}")
             if vote.sealed:
                 client.seal_vote(client.get_sealed_election(vote.name), [[choice]], file, by=by)
                 assert client.cast_sealed(file).is_cast
@@ -199,7 +199,7 @@ def test_a_voter_who_is_not_prompted_is_still_told_of_rare_weights(chair):
     chair("meeting open told")
     Path("answers.json").write_text('{"roof": "Yes"}')
     for name, given in (("Ada", "Yes"), ("Dan", "--answers answers.json")):
-        Path("code").write_text(CodeList(Path("letters.csv"))[name].code)
+        Path("code").write_text(codes_of(chair.client, Path(), "told")[name])
         assert "others of your weight" in chair(f"vote told-1 {given} --code-from code").err
 
 
@@ -246,11 +246,11 @@ def test_the_chair_chooses_for_rare_weights_and_is_warned_before_closing(chair, 
     chair.cast("rare", Ada=NO, Dan=YES)
     closed = chair("meeting close rare")
     assert "Rejected: 1 yes, 4 no" in closed.out
-    assert "warning" not in closed.err
+    assert closed.err == "warning: ballots that are still missing: 4 of 6\n"
 
 
 def test_every_way_of_closing_a_vote_without_ballots_is_guarded(chair, desk):
-    chair.save("empty", f"{MOTION}secret = true\n" * 2)
+    chair.save("empty", BY_HEADS + f"{MOTION}secret = true\n" * 2)
     chair.begin("empty")
     chair("meeting open empty")
     desk.open("/election?name=empty-1")

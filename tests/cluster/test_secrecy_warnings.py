@@ -7,7 +7,7 @@ import pytest
 
 from quorate_cli.main import main
 from quorate_client import Client, VoteState
-from quorate_office.roll.credentials import CodeList
+from support.clubs.electorates import codes_of
 from support.nodes.cluster import LocalCluster
 from support.pages.scriptless_officer import officer_at_desk
 
@@ -64,11 +64,9 @@ def meet(run, name, group, text=""):
 
 
 def cast(client, vote, names):
+    codes = codes_of(client, Path(), vote)
     for name in names:
-        by, file = (
-            client.voter_by_code(code=CodeList(Path("letters.csv"))[name].code),
-            Path(vote + name),
-        )
+        by, file = client.voter_by_code(code=codes[name]), Path(vote + name)
         client.seal_vote(client.get_sealed_election(vote), [[0]], file, by=by)
         assert client.cast_sealed(file).is_cast
 

@@ -59,7 +59,8 @@ async def vote_warnings(replica: Replica, name: str, draft: VoteDraft) -> list[M
         entitled = entitled_set(state, meeting, draft.excluded)
         people_by_weight = anonymity.people_by_weight(entitled)
         if meeting.stage is not Stage.OPEN or sum(people_by_weight.values()) < MIN_BALLOTS:
-            voters = state.roll_of(meeting.electorate_id).voters
+            # A new meeting's votes are saved before its electorate has any entry.
+            voters = state.signed.voters
             excluded = [voters.voter(number) for number in draft.excluded]
             excluded_by_weight = Counter(voter.weight for voter in excluded if voter is not None)
             members_by_weight = Counter(state.roll.groups.weights(meeting.terms.groups))

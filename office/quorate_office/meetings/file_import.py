@@ -102,6 +102,7 @@ def save_meeting(
     if problem := follow_members(client, codes, saved):
         warnings.append(f"{name}: not all members are in it yet: {problem}")
     follow_meeting(client, folder, name)
+    saved = client.get_meeting(name)  # a new meeting has its members and their weights only now
     warnings += _weighting_warnings(client, written, saved, drafts, changed)
     return Saved(bool(changed), warnings)
 
