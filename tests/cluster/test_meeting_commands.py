@@ -7,15 +7,16 @@ import shutil
 from pathlib import Path
 from urllib.parse import parse_qs, urlsplit
 
-import httpx2
 import pytest
 
 from quorate_cli.main import main
-from quorate_client import Client, Profile, VoterKey
+from quorate_client import Client, Profile
 from quorate_office.roll.credentials import CodeList
 from support.browsers.web_app import web_app
+from support.clubs.electorates import codes_of
 from support.nodes.cluster import LocalCluster
 from support.pages.scriptless_officer import officer_at_desk
+from support.pages.scriptless_voter import Visitor
 from support.services.mail_server import MailServer, text_of
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
@@ -58,7 +59,8 @@ class Secretary:
     """Types commands in a folder with the code list, and casts ballots in members' places."""
 
     def __init__(self, client, capsys):
-        self.client, self._capsys, self.letters = client, capsys, CodeList(Path("letters.csv"))
+        self.client, self._capsys = client, capsys
+        self.codes = {}  # those of the meeting that was created last
 
     def __call__(self, line, exit_code=0):
         code, (out, err) = main(shlex.split(line)), self._capsys.readouterr()
@@ -72,13 +74,13 @@ class Secretary:
     def create(self, name, present=0):
         Path("meeting.toml").write_text(FILE.format(name=name))
         self("meeting create meeting.toml")
+        self.codes = codes_of(self.client, Path(), name)
         if present:
             self(f"meeting begin {name} --yes")
             self(f"meeting check-in {name} " + " ".join(f"m{n:02}@" for n in range(1, present + 1)))
 
     def key(self, number):
-        letter = self.letters[f"Member {number:02}"]
-        return VoterKey.from_code(letter.name, letter.code, self.client.get_roll_head().cluster)
+        return self.client.voter_by_code(code=self.codes[f"Member {number:02}"])
 
     def cast(self, vote, number, answers, card=0):
         return self.client.cast_vote(vote, answers, by=self.key(number), card=card).outcome.name
@@ -165,6 +167,15 @@ def test_a_meeting_with_proxies_and_a_late_arrival_ends_in_its_minutes(run):
     assert "Persönlich anwesend 17" in words_of(run("meeting minutes agm --language de"))
 
 
+def test_a_lasting_code_is_told_from_an_absence(run):
+    run.create("codes", present=3)
+    run("meeting open codes")
+    Path("lasting").write_text(CodeList(Path("letters.csv"))["Member 01"].code)
+    assert "use the one in its own invitation" in run("vote codes-1 Yes --code-from lasting", 3)
+    Path("absent").write_text(run.codes["Member 04"])
+    assert "who were present" in run("vote codes-1 Yes --code-from absent", 3)
+
+
 def test_votes_change_until_they_open_and_the_file_overwrites_nothing_unasked(run):
     run.create("spring", present=3)
     assert run.json("meeting create meeting.toml")["outcome"] == "UNCHANGED"
@@ -230,7 +241,7 @@ def test_invitations_lead_to_the_meeting_and_carry_its_fingerprint(run, cluster)
     assert parse_qs(urlsplit(link).query)["meeting"] == ["autumn"]
     assert parse_qs(urlsplit(link).fragment) == {
         "name": ["Member 07"],
-        "code": [run.letters["Member 07"].code],
+        "code": [run.codes["Member 07"]],
         "m": [fingerprint.replace("-", "")],
     }
     run(f"letters letters.csv --election autumn --site {SITE} --only 'Member 07'")
@@ -238,10 +249,12 @@ def test_invitations_lead_to_the_meeting_and_carry_its_fingerprint(run, cluster)
         assert text in text_of(mail)
         assert text in Path("letters/letters.html").read_text()
     assert link in Path("letters/merge.csv").read_text()
-    assert f"{SITE}/small-print?name=autumn" in text_of(mail)
+    assert f"{SITE}/small-print?name=autumn#t=" in text_of(mail)
     with web_app(Profile.load(cluster.folder)) as site:
-        small_print = httpx2.get(f"{site}/small-print?name=autumn", trust_env=False).text
-    assert "Secret votes are opened by" in small_print
+        member = Visitor(site, "", run.codes["Member 07"])
+        assert "Secret votes are opened by" not in member.get("/small-print?name=autumn").text
+        member.press(member.get("/?meeting=autumn"), "Go to the meeting", member.letter)
+        assert "Secret votes are opened by" in member.get("/small-print?name=autumn").text
 
 
 def test_tellers_keep_their_links_and_must_make_keys_first(run):

@@ -40,7 +40,11 @@ from quorate_client.files.ballot_file import LockedBallot, SavedBallot, lock_bal
 from quorate_counting.naming import find_choice
 from quorate_proto.signing.encoding import from_base64, to_base64
 
-_OUTSIDER_OUTCOMES = {CastBallotOutcome.GROUP_NOT_ALLOWED, CastBallotOutcome.ELECTION_NOT_FOUND}
+_OUTSIDER_OUTCOMES = {
+    CastBallotOutcome.GROUP_NOT_ALLOWED,
+    CastBallotOutcome.ELECTION_NOT_FOUND,
+    CastBallotOutcome.NOT_ENTITLED,  # in a meeting's vote
+}
 """The outcomes that a voter gets who is not in an election's electorate."""
 
 

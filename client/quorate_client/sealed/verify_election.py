@@ -132,7 +132,10 @@ def check_ballot_key(entry: GetMyEntryResponse, by: VoterKey) -> None:
         )
     _, public_ballot_key = by.public_pair
     if not entry.number or entry.ballot_key != public_ballot_key:
-        raise Untrusted("your ballot key is not on the roll; ask the registrar")
+        raise Untrusted(
+            "your ballot key is not on the roll of this election; use the code in its own "
+            "invitation, or ask the registrar"
+        )
 
 
 def _find_problems(election: SealedElection) -> list[str]:
