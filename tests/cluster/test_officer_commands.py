@@ -117,14 +117,18 @@ def test_a_mistake_in_an_election_has_a_way_out(desk: Desk) -> None:
     assert "nobody on the roll is in the group Members; there is members" in told
     desk.type("election", "show", "slip", exit_code=3)
     assert "slip" not in desk.type("election", "drafts")
-    desk.type(*slip, "--yes")
-    annul = ("election", "annul", "slip", "--reason", "the wrong group")
+    assert "write members instead" in desk.type(*slip, "--yes", exit_code=6)
+    for_nobody = (*slip[:4], "guests", *slip[5:], "--yes")
+    assert "nobody on the member list" in desk.type(*for_nobody, exit_code=6)
+    assert "slip" not in desk.type("election", "drafts")
+    desk.type("election", "create", "slip", *SOUP, "--choice", "stwe", "--for", "2d")
+    annul = ("election", "annul", "slip", "--reason", "a wrong choice")
     assert "--yes" in desk.type(*annul, exit_code=2)
     told = desk.type(*annul, "--yes")
     assert told == "annulled: slip; nobody had voted, and its name is free again\n"
     assert "has 501 bytes" in desk.type(*annul[:4], "x" * 501, exit_code=2)
     desk.type("election", "create", "slip", *SOUP, "--for", "2d")
-    assert "annulled slip: the wrong group" in desk.type("log", "--election", "slip")
+    assert "annulled slip: a wrong choice" in desk.type("log", "--election", "slip")
 
 
 def test_voters_create_elections_if_the_registrar_lets_them_and_she_takes_them_over(

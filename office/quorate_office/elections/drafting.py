@@ -129,6 +129,14 @@ def _require_groups(client: Client, folder: Path, definition: Definition) -> Non
         require_spelled_groups(definition.groups, count_voters(client, folder))
 
 
+def _require_voters(client: Client, codes: CodeList | None, definition: Definition) -> None:
+    if not definition.codes or definition.named_voters:
+        return
+    voters = Directory(client, codes).count_signed(unsigned_too=True)
+    if not any(group in definition.groups for group, _ in voters):
+        raise writing.without_voters()
+
+
 def _folder_of(codes: CodeList | None) -> Path:
     return Path() if codes is None else codes.path.parent
 
@@ -391,6 +399,7 @@ def create(
     require_unambiguous(written)
     require_true_candidates(written.definition.questions, written.definition.title)
     _require_groups(client, _folder_of(codes), written.definition)
+    _require_voters(client, codes, written.definition)
     require_weighting(client, _folder_of(codes), written.definition)
     members = list[Member]()
     if written.definition.named_voters:

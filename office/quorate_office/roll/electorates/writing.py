@@ -211,6 +211,15 @@ def create(  # noqa: PLR0913 - an electorate's rules
     return write(client, codes, electorate_id, rules, rules.candidates(client, codes), progress)
 
 
+def without_voters() -> LocalError:
+    """Return the refusal of an election in which nobody could vote."""
+    return local_error(
+        "nobody on the member list is in this election's groups; add members first; see "
+        "`quorate roll import`",
+        code="electorate-empty",
+    )
+
+
 def write(  # noqa: PLR0913, PLR0917 - as `create`
     client: Client,
     codes: CodeList,
@@ -221,11 +230,7 @@ def write(  # noqa: PLR0913, PLR0917 - as `create`
 ) -> Head:
     """Like `create`, for these voters. An electorate that is announced stays as it is."""
     if not candidates and not rules.is_meeting:
-        raise local_error(
-            "nobody on the member list is in this election's groups; add members first; see "
-            "`quorate roll import`",
-            code="electorate-empty",
-        )
+        raise without_voters()
     if not _has_electorates(client):
         raise Unsupported(NEEDS_FORMAT_6)
     head = client.get_roll_head(electorate=electorate_id)
