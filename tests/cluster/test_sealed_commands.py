@@ -84,8 +84,9 @@ def write_board(office: Path, seconds: float) -> datetime:
 
 def cast_by_commands(desk: Desk, office: Path, e: str) -> None:
     """Let all but one vote, with the codes of their letters."""
+    desk.type("election", "codes", "board", "--output", "codes.csv")
     (office / "answers.json").write_text('{"chair": "Ann Archer"}')
-    with (office / "letters.csv").open() as letters:
+    with (office / "codes.csv").open(encoding="utf-8-sig") as letters:
         for row in list(csv.DictReader(letters))[1:]:
             (office / "code").write_text(row["code"])
             voter = (
@@ -110,7 +111,7 @@ def test_a_club_holds_a_sealed_election_and_one_trustee_loses_her_key(
         (club.office / "members.csv").write_text(f"name,group\n{members}")
         monkeypatch.chdir(club.office)
         desk.type("roll", "import", "members.csv", "--codes", "letters.csv")
-        define(desk, club)
+        define(club)
         agree(club)
         e = client.get_sealed_election("board").fingerprint
         write_letters(desk, club, e)
@@ -149,20 +150,20 @@ def test_draft_with_too_few_voters_still_opens_at_the_desk(tmp_path, capsys, mon
             assert "Edit the draft" in officer.page.links
 
 
-def define(desk: Desk, club: Club) -> None:
-    """From the officer's file to the definition, for which the roll stands still."""
+def define(club: Club) -> None:
+    """From the officer's file to the definition, which fixes the voters."""
     write_board(club.office, OPEN_S)
-    assert "The keys of Ada, Ben and Cyn are missing" in club.officer("draft", "board.toml")
+    drafted = club.officer("draft", "board.toml")
+    assert "only members, trustees and invited auditors can read it" in drafted
+    assert "The keys of Ada, Ben and Cyn are missing" in drafted
     for name in TRUSTEES[1:]:
         club.trustee(name, "new", file=club.office / "board.draft.json", gives=".keys.json")
     assert "missing: Ada" in club.officer("status", "board.toml")
     assert "the keys of Ada" in club.officer("freeze", "board.toml", "--yes", exit_code=4)
     club.trustee("Ada", "new", file=club.office / "board.draft.json", gives=".keys.json")
     write_board(club.office, OPEN_S)
-    assert "5 lost ones may be replaced" in club.officer("freeze", "board.toml", "--yes")
-    assert "already frozen" in club.officer("freeze", "board.toml", "--yes")
-    refused = desk.type("roll", "strike", "voter0", exit_code=3)
-    assert "until the end of an election that is not announced yet" in refused
+    assert "codes for this election alone" in club.officer("freeze", "board.toml", "--yes")
+    assert "already written" in club.officer("freeze", "board.toml", "--yes")
 
 
 def agree(club: Club) -> None:
@@ -190,7 +191,6 @@ def write_letters(desk: Desk, club: Club, e: str) -> None:
     reminder = desk.type("mail", "remind", *words)
     assert f"Fingerprint: {e}" in reminder
     assert "everybody is reminded" in reminder
-    assert "roll is frozen" in desk.type("mail", "invite", *words, "--fresh-codes", exit_code=6)
     with Client(os.environ["QUORATE_CLUSTER"]) as client:
         assert client.who_has_voted("board") is None
     with web_app(Profile.load(Path(os.environ["QUORATE_CLUSTER"]))) as site:

@@ -44,7 +44,6 @@ from quorate_client import Client, WrittenElection
 from quorate_client.validation import from_microseconds
 from quorate_counting.publishing.rule_wording import describe_withdrawal
 from quorate_office.capacity import capacity_warnings
-from quorate_office.election_toml import read_election_file
 from quorate_office.elections import decisions, drafting
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.named_voters import resolve
@@ -216,7 +215,7 @@ def runoff(  # noqa: PLR0913 - an election has that many properties
             console.print_result(document, f"written: {file}", as_json=settings.json)
         else:
             console.print_note(f"written: {file}")
-            draft_sealed(settings, client, file, read_election_file(file))
+            draft_sealed(settings, client, file)
 
 
 def _announce(  # noqa: PLR0913 - a run-off, and where its codes go

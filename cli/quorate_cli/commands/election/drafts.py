@@ -103,7 +103,7 @@ def draft(
             return
         if written.sealed is not None:
             drafting.require_future_end(client, written.definition)
-            draft_sealed(settings, client, file, written)
+            draft_sealed(settings, client, file)
             return
         folder = (setup_of(file, None).codes_file or file).parent
         code_list = codes_in(folder) if written.definition.named_voters else None

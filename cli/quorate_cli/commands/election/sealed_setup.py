@@ -28,10 +28,7 @@ from quorate_cli.output.elections import (
     sealed_terms_lines,
 )
 from quorate_cli.output.progress import electorate_progress
-from quorate_client import (
-    Client,
-    WrittenElection,
-)
+from quorate_client import Client
 from quorate_office.capacity import setup_warnings
 from quorate_office.page_check import installed_manifest
 from quorate_office.relay.officer import TrusteeRelay
@@ -72,13 +69,13 @@ def describe_named_voters(client: Client, setup: SetupFolder) -> list[str]:
     return [describe_named_voter(member.display_name, member.login_id) for member in members]
 
 
-def draft_sealed(settings: Settings, client: Client, file: Path, written: WrittenElection) -> None:
+def draft_sealed(settings: Settings, client: Client, file: Path) -> None:
     """Write the draft that trustees need to make their keys. Nothing is sent."""
     setup = setup_of(file, None)
     drafted = setups.draft(client, setup)
     require_done(drafted.act)
     warnings = (*drafted.act.warnings, *setup_warnings(client, setup))
-    _, terms = setup.election()
+    written, terms = setup.election()
     console.print_preview(
         *definition_lines(written.definition, describe_named_voters(client, setup)),
         "",
