@@ -50,8 +50,7 @@ def check_renewal(client: Client, election: str, groups: Collection[str]) -> Non
             raise _in_the_way(other.name)
         if other.sealed and not other.electorate:
             raise local_error(
-                f"{election}: the roll is frozen; next time, run `quorate mail notice FILE.toml "
-                "--fresh-codes` before the freeze",
+                f"{election}: the roll is frozen until voting ends; leave out --fresh-codes",
                 code="renewal-frozen",
             )
 

@@ -284,7 +284,7 @@ def _with_placeholder_key(
 
 def _changed_after_freeze(setup: SetupFolder) -> LocalError:
     return local_error(
-        f"{setup.file}: was changed after the roll was frozen for it; "
+        f"{setup.file}: was changed after its voters were fixed; "
         f"first: {setups.command('thaw', setup)}",
         code="changed-after-freeze",
     )

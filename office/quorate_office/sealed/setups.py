@@ -68,7 +68,7 @@ def draft(client: Client, setup: SetupFolder) -> Drafted:
         frozen = setup.definition()
         if frozen is not None:
             raise local_error(
-                f"{setup.file}: the roll has been frozen for it since {setup.definition_file.name} "
+                f"{setup.file}: its voters have been fixed since {setup.definition_file.name} "
                 f"was made (fingerprint {format_fingerprint(frozen.e)}). "
                 f"To change it: {command('thaw', setup)}",
                 code="setup-frozen",

@@ -92,9 +92,9 @@ def thaw(
     ] = None,
     codes: CodesOption = None,
 ) -> None:
-    """Unfreeze the roll, and abandon an election that is not announced yet.
+    """Abandon a sealed election that is not announced yet.
 
-    For the registrar. Use it to change the roll or the election after `freeze`. All trustees must
+    For the registrar. Use it to change the voters or the election after `freeze`. All trustees must
     then make new keys. If you hold the key, it is deleted. So is the election's own list of voters.
 
     Example: quorate election thaw board.toml
@@ -109,7 +109,7 @@ def thaw(
     if draft is None:
         raise LocalError(f"{setup.draft_file}: is missing; see `quorate election freezes`")
     definition = setup.definition()
-    if definition is not None and definition.codes:
+    if definition is None or definition.codes:
         question = "Drop this election's list of voters?"
         effect = "its list of voters is dropped"
     else:

@@ -27,7 +27,7 @@ TEXTS = {
     ),
     "key-elsewhere": lazy("The key was made at another desk. Restore it here from its backup."),
     "changed-after-freeze": lazy(
-        "The draft was changed after the member list was frozen for it. Start again with a new key."
+        "The draft was changed after its voters were fixed. Start again with a new key."
     ),
     "election-name-taken": lazy("There is an election of that name already."),
     "opening-too-early": lazy("Voters first have time to check their ballots, until %(when)s."),
@@ -77,10 +77,10 @@ TEXTS = {
     ),
     "setup-file-unreadable": lazy("%(file)s cannot be read. Remove it to start again."),
     "setup-ended": lazy("The end has passed: nobody could vote."),
-    "setup-frozen": lazy("The member list is already frozen for this election."),
+    "setup-frozen": lazy("This election's voters are already fixed."),
     "setup-not-drafted": lazy("The trustees need a new draft. Open the election's page again."),
     "setup-not-frozen": lazy(
-        "The member list is not frozen for this election. Open the election's page again."
+        "This election's voters are not fixed yet. Open the election's page again."
     ),
     "receipt-keys-unchecked": lazy("The servers' receipt keys could not be checked."),
     "receipt-keys-absent": lazy(
