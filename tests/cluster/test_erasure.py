@@ -23,13 +23,18 @@ from quorate_client import (
     Unauthenticated,
     VoterKey,
 )
+from quorate_office.election_toml import read_election_file
 from quorate_office.mail.locking import sender_lock
 from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.electorates.announced import Electorate
+from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_record.formats.definition import format_fingerprint
+from support.clubs.electorates import codes_of
 from support.nodes.backup_files import decrypted
 from support.nodes.cluster import LocalCluster, eventually
 from support.pages.officer import open_desk
 from support.processes.cli_user import Desk
+from support.sealed.frozen_roll import freeze_roll
 from support.sealed.on_nodes import set_peers
 from support.services.mail_server import MailServer
 
@@ -74,12 +79,36 @@ def enrol(officer, group, *rows):
     return CodeList(Path("letters.csv"))
 
 
-def announce(officer, name, group, more="sealed = false"):
+def write(name, group, more):
     ends = (datetime.now(UTC) + timedelta(days=1)).isoformat(timespec="seconds")
-    Path(f"{name}.toml").write_text(ELECTION.format(name=name, group=group, ends=ends, more=more))
-    if "key_holder" not in more:
-        officer.type("election", "draft", f"{name}.toml")
-    officer.type("election", "announce", f"{name}.toml" if "key_holder" in more else name, "--yes")
+    file = Path(f"{name}.toml")
+    file.write_text(ELECTION.format(name=name, group=group, ends=ends, more=more))
+    return file
+
+
+def announce(officer, name, group):
+    officer.type("election", "draft", str(write(name, group, "sealed = false")))
+    officer.type("election", "announce", name, "--yes")
+
+
+def announce_without_electorate(client, name, group):
+    definition = read_election_file(write(name, group, "sealed = false")).definition
+    client.put_draft(name, definition)
+    assert client.announce_election(name, definition).outcome == ActionOutcome.DONE
+
+
+def cast_by_code(client, name, code):
+    cast = client.cast_vote(name, [[1]], by=client.voter_by_code(code=code))
+    assert cast.outcome == CastBallotOutcome.COUNTED
+
+
+def close_what_delays_the_erasure(client, officer, login):
+    """Close `older` and `plain` as the refusals name them, and return their results."""
+    for name, reason in (("older", "voted in older"), ("plain", "can vote in plain")):
+        assert reason in officer.type("roll", "erase", login, "--yes", exit_code=3)
+        client.close_election(name)
+        client.wait_results(name)
+    return [client.get_results(name) for name in ("older", "plain")]
 
 
 def files_with(folder, *texts):
@@ -119,17 +148,18 @@ def write_and_send_everything(officer, login):
 
 def test_no_disk_file_or_later_backup_has_an_erased_member(cluster, client, officer):
     login, traces = "Zoë Quuxley", ("Quuxley", "Xyzzington", "zq@example.org", "zx@example.org")
-    codes = enrol(officer, "crew", f"{login},zq@example.org", "Bob Stays,bob@example.org")
+    enrol(officer, "crew", f"{login},zq@example.org", "Bob Stays,bob@example.org")
     announce(officer, "plain", "crew")
+    announce_without_electorate(client, "older", "crew")
     write_and_send_everything(officer, login)
+    codes = CodeList(Path("letters.csv"))  # only now: a new address replaces the code
+    own_code = codes_of(client, Path(), "plain")[login]
+    cast_by_code(client, "plain", own_code)
     zoe = client.voter_by_code(code=codes[login].code)
     token, ballot_id = client.authenticate(zoe.name, zoe.key), b"b" * 16
-    client.cast_vote("plain", [[1]], by=token, request_id=ballot_id)
+    client.cast_vote("older", [[1]], by=token, request_id=ballot_id)
 
-    assert "voted in plain" in officer.type("roll", "erase", login, "--yes", exit_code=3)
-    client.close_election("plain")
-    client.wait_results("plain")
-    result = client.get_results("plain")
+    results = close_what_delays_the_erasure(client, officer, login)
     assert "letters.csv" in officer.type("roll", "erase", login, exit_code=2)  # it cannot ask
     assert login in officer.type("roll", "erase", "xyzzington, zoe", "--yes", exit_code=3)
     with sender_lock(Path("mail")):
@@ -158,12 +188,13 @@ def test_no_disk_file_or_later_backup_has_an_erased_member(cluster, client, offi
     eventually(lambda: not files_with(cluster.folder, *traces), "the node that was down purges")
     cluster.same_digest()
 
-    with pytest.raises(Unauthenticated):
-        client.voter_by_code(code=codes[login].code)
-    repeated = client.cast_vote("plain", [[1]], by=token, request_id=ballot_id)
+    for code in (codes[login].code, own_code):
+        with pytest.raises(Unauthenticated):
+            client.voter_by_code(code=code)
+    repeated = client.cast_vote("older", [[1]], by=token, request_id=ballot_id)
     assert repeated.outcome == CastBallotOutcome.COUNTED
-    assert client.cast_vote("plain", [[0]], by=token).outcome == CastBallotOutcome.INVALID_TOKEN
-    checked = client.check_ballot("plain", voter=login, ballot_id=ballot_id)
+    assert client.cast_vote("older", [[0]], by=token).outcome == CastBallotOutcome.INVALID_TOKEN
+    checked = client.check_ballot("older", voter=login, ballot_id=ballot_id)
     assert checked.outcome == CheckBallotOutcome.COUNTED
     officer.type("voter", "unregister", login, exit_code=3)
     assert "erased already" in officer.type("roll", "erase", login, "--yes", exit_code=3)
@@ -178,7 +209,7 @@ def test_no_disk_file_or_later_backup_has_an_erased_member(cluster, client, offi
         *("letters/letters.html", "letters/merge.csv"),
     }
     assert list(CodeList(Path("letters.csv"))) == [codes["Bob Stays"]]
-    assert client.get_results("plain") == result
+    assert [client.get_results(name) for name in ("older", "plain")] == results
     assert "erased a person's name" in officer.type("log")
 
 
@@ -189,7 +220,8 @@ def test_an_interrupted_erasure_is_finished_and_a_namesake_stays(client, officer
     other = CodeList(Path("other club/letters.csv"))
     other.issue("Ann Candidate", "members", 1, with_code=True)
     other.save()
-    announce(officer, "elsewhere", "nobody")
+    client.register_voter("Fay Far", group="branch", key=Ed25519PrivateKey.generate().public_key())
+    announce(officer, "elsewhere", "branch")
 
     def interrupt(*_):
         raise KeyboardInterrupt
@@ -279,20 +311,25 @@ class TestSealed:
         with LocalCluster(tmp_path / "cluster", nodes=1) as cluster:
             yield cluster
 
+    @pytest.mark.parametrize("is_frozen", [False, pytest.param(True, marks=pytest.mark.extended)])
     def test_a_sealed_record_passes_its_audit_after_a_voter_is_erased(
-        self, cluster, client, officer
+        self, cluster, client, officer, is_frozen
     ):
         codes = enrol(officer, "staff", *(f"Sealed Voter{number}," for number in range(10)))
-        announce(officer, "secret", "staff", 'key_holder = "officer"')
+        file = write("secret", "staff", 'key_holder = "officer"')
+        if is_frozen:
+            freeze_roll(client, SetupFolder(file))
+        officer.type("election", "announce", str(file), "--yes")
         set_peers(client, "secret", SealedStage.OPEN)
         election = client.get_sealed_election("secret", e=client.get_election("secret").sealed)
-        for letter in codes:
+        for letter in codes if is_frozen else Electorate.of(client, codes, "secret").letters():
             ballot = Path(f"{letter.number}.ballot")
             client.seal_vote(election, [[0]], ballot, by=client.voter_by_code(code=letter.code))
             client.cast_sealed(ballot)
         bystander = ("roll", "erase", "Latecomer", "--yes")
         officer.type("roll", "add", "Latecomer", "--group", "guests", "--codes", "letters.csv")
-        assert "the roll is frozen for secret" in officer.type(*bystander, exit_code=3)
+        if is_frozen:
+            assert "the roll is frozen for secret" in officer.type(*bystander, exit_code=3)
         client.close_election("secret")
         set_peers(client, "secret", SealedStage.OPENING)
 
@@ -304,6 +341,10 @@ class TestSealed:
         )
         client.fetch_record(election.definition.e, Path("secret.qrecord"))
         fingerprint = ("--fingerprint", format_fingerprint(election.definition.e))
-        compared = officer.type("audit", "secret.qrecord", *fingerprint, "--roll", "letters.csv")
-        assert "names are erased in letters.csv: 1." in compared
+        voters = "letters.csv"
+        if not is_frozen:
+            voters = "voters.csv"
+            officer.type("election", "electorate", "secret", "--output", voters)
+        compared = officer.type("audit", "secret.qrecord", *fingerprint, "--roll", voters)
+        assert f"names are erased in {voters}: 1." in compared
         assert client.get_election("secret", as_officer=True).turnout.voted == 10

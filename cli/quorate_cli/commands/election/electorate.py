@@ -175,7 +175,7 @@ def electorate_(settings: Settings, election: ElectionArgument, output: OutputOp
         if isinstance(electorate, SetElectorate):
             parts = ", ".join(quoted(part.name) for part in electorate.parts)
             raise LocalError(f"each part has its own record and voters; name one of these: {parts}")
-        entries = list(electorate.entries())
+        entries = electorate.entries_with_erased()
     unit = weight_unit(electorate.codes)
     write_output(output, export.format_for_auditors(entries, unit))
     _print_written(settings, election, output, len(entries))

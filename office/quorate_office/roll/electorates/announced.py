@@ -24,7 +24,7 @@ from quorate_client import (
 )
 from quorate_client.api.meetings import card_details
 from quorate_client.errors import local_error
-from quorate_client.sealed.definition import added_voters
+from quorate_client.sealed.definition import added_voters, replay_roll
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES
 from quorate_counting.display import quoted
 from quorate_office.election_sets import is_blocked_in_set
@@ -51,7 +51,7 @@ from quorate_office.roll.roll_copy import accepts, in_pages
 from quorate_office.roll.shares.units import weight_unit
 from quorate_office.store.schema.electorates import NOTE_MISDIRECTED
 from quorate_proto.signing.codes import check_of_lookup, derive_card_code, derive_lookup
-from quorate_proto.signing.electorate import GUEST, OWN_KEYS
+from quorate_proto.signing.electorate import GUEST, MEMBER, OWN_KEYS
 from quorate_proto.signing.encoding import FieldReader, from_json, to_json
 from quorate_proto.signing.roll import Change, Reissue, Remove, parse_change
 from quorate_proto.v1.roll_pb2 import Voter, VoterDetails
@@ -195,6 +195,16 @@ class Electorate:
             return
         for names in in_pages(sorted(set(only))):
             yield from self.client.list_entries(self.id, names=names)
+
+    def entries_with_erased(self) -> list[Voter]:
+        """Return the entries, and each erased member's number and weight, which a record keeps."""
+        signed = replay_roll(self.client.get_roll_log(electorate=self.id))
+        entries = list(self.entries())
+        listed = {entry.number for entry in entries}
+        for number, (group, weight) in sorted(signed.items()):
+            if number not in listed and group in {MEMBER, OWN_KEYS}:
+                entries.append(Voter(number=number, weight=weight))
+        return entries
 
     def guests(self) -> list[Voter]:
         """Return the entries of a meeting's guests. `entries` has one only if asked for by name."""
