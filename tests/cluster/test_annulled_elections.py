@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from support.clubs.invited import MEMBERS, USUAL, invited_club
+from support.clubs.invited import LASTING, LASTING_AND_PUBLIC, MEMBERS, USUAL, invited_club
 from support.pages.scriptless_officer import officer_at_desk
 from support.pages.scriptless_voter import CAST
 
@@ -25,7 +25,7 @@ def annul(club, name: str) -> str:
 
 @pytest.mark.parametrize(
     ("name", "settings", "exit_code", "status"),
-    [("own", USUAL, 7, 403), ("lasting", 'audience = "members"', 3, 404)],
+    [("own", USUAL, 7, 403), ("lasting", LASTING, 3, 404)],
 )
 def test_member_learns_the_reason_and_an_outsider_does_not(club, name, settings, exit_code, status):
     club.announce(name, settings)
@@ -44,7 +44,7 @@ def test_member_learns_the_reason_and_an_outsider_does_not(club, name, settings,
 
 def test_election_that_is_announced_again_unchanged_invites_everybody_again(club):
     for _ in range(2):
-        club.announce("again", settings="")
+        club.announce("again", LASTING_AND_PUBLIC)
         assert club.mail("invite", "again").keys() == set(MEMBERS)
         annul(club, "again")
         assert club.mail("cancellation", "again").keys() == set(MEMBERS)
@@ -69,7 +69,7 @@ def test_cancellation_has_no_warning_about_the_end_of_voting_or_about_links(club
 
 
 def test_small_print_of_a_removed_election_gives_the_reason(club):
-    club.announce("print", settings="")
+    club.announce("print", 'audience = "public"')
     club.invite("print")
     annul(club, "print")
     assert REASON in club.outsider().get("/small-print?name=print").text

@@ -15,7 +15,16 @@ import pytest
 
 from quorate_client import ElectionState, NotFound
 from quorate_record.action_types import ACTION_TYPES
-from support.clubs.invited import CHAIR, MEMBERS, MOTION, USUAL, Club, invited_club
+from support.clubs.invited import (
+    CHAIR,
+    LASTING,
+    LASTING_AND_PUBLIC,
+    MEMBERS,
+    MOTION,
+    USUAL,
+    Club,
+    invited_club,
+)
 
 REASON = "A candidate is missing"
 ANNUL = f"election annul NAME --reason '{REASON}' --yes"
@@ -34,6 +43,7 @@ class Change:
         link: words on the page that Ada's first invitation leads to.
         mail: the mail command that tells the members, and words in Ada's mail.
         paper: words on the certificate or in the minutes, once everything is over.
+        has_electorate: false for an election of an older version.
         is_in_gate: false for the rows that only the full suite runs.
     """
 
@@ -44,6 +54,7 @@ class Change:
     paper: str
     settings: str = USUAL
     question: str = CHAIR
+    has_electorate: bool = True
     is_in_gate: bool = False
 
 
@@ -88,7 +99,7 @@ ELECTION_CHANGES = {
     ),
     "annulled before the first ballot, with lasting codes": Change(
         actions=["annul"],
-        settings='audience = "members"',
+        settings=LASTING,
         steps=[ANNUL],
         link=REASON,
         mail=("cancellation", REASON),
@@ -110,7 +121,7 @@ ELECTION_CHANGES = {
     ),
     "annulled, and its ballots deleted": Change(
         actions=["annul", "delete"],
-        settings="",
+        settings=LASTING_AND_PUBLIC,
         steps=["Ada votes Ann", ANNUL, "election delete NAME --yes"],
         link=REASON,
         mail=("cancellation", REASON),
@@ -219,7 +230,7 @@ ELECTION_CHANGES = {
     ),
     "ballots deleted": Change(
         actions=["delete", "expire"],
-        settings="",
+        has_electorate=False,  # an electorate is deleted too, and then nobody can be written to
         steps=["Bo votes Ann", "finish", "election delete NAME --yes"],
         link="The ballots of this election were deleted",
         mail=("results", "Ann is elected"),
@@ -247,7 +258,7 @@ MEETING_CHANGES = {
     ),
     "cancelled, with lasting codes": Change(
         actions=["meeting"],
-        settings='codes = "lasting"\naudience = "members"',
+        settings=LASTING,
         steps=["meeting delete NAME --yes"],
         link="This meeting is cancelled",
         mail=("cancellation", "is cancelled"),
@@ -416,7 +427,10 @@ def finish_if_open(club: Club, name: str) -> None:
 
 @pytest.mark.parametrize(("name", "change"), parameters(ELECTION_CHANGES))
 def test_members_read_how_their_election_has_changed(club: Club, name: str, change: Change) -> None:
-    club.announce(name, change.settings, change.question)
+    if change.has_electorate:
+        club.announce(name, change.settings, change.question)
+    else:
+        club.announce_without_electorate(name)
     club.invite(name)
     # A browser that was logged in before the change can read the certificate afterwards.
     early_bird = club.visitor(name, "Di")

@@ -1,6 +1,5 @@
 """An officer in her browser, on a real node: from a list of voters to a published result."""
 
-import csv
 import re
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
@@ -13,6 +12,7 @@ from quorate_client import Client
 from quorate_record.formats import archive
 from quorate_record.trustees.decrypt import AuditedRecord
 from quorate_record.trustees.key_recovery import offer_takeover
+from support.clubs.electorates import codes_of
 from support.nodes.cluster import LocalCluster, eventually
 from support.pages.officer import open_desk
 from support.samples.photos import portrait
@@ -75,9 +75,8 @@ def test_an_officer_needs_nothing_but_her_browser(folder: Path, desk: httpx2.Cli
     for _ in range(2):  # pressed twice, announced once
         assert "Board 2030" in desk.post("/draft/announce", data=act).text
 
-    with (folder / "letters.csv").open(newline="") as letters:
-        codes = {row["name"]: row["code"] for row in csv.DictReader(letters)}
     with Client(folder / "cluster") as client:
+        codes = codes_of(client, folder, "board")
         ada = client.voter_by_code("Ada Lovelace", codes["Ada Lovelace"])
         client.cast_vote("board", [[1]], by=ada)
     now = desk.get("/turnout/now", params={"name": "board"}).json()["texts"]
@@ -132,9 +131,10 @@ def test_a_meeting_is_decided_by_its_rules(folder: Path, desk: httpx2.Client) ->
     assert desk.post("/election/withdraw", data={"name": "agm", "candidate": "1.3"}).is_client_error
     page = desk.post("/election/withdraw", data=about | {"candidate": "1.3"}).text
     assert re.findall(r'<option value="(1\..)"', page) == ["1.0", "1.1", "1.2"]
-    with (folder / "letters.csv").open(newline="") as letters, Client(folder / "cluster") as client:
-        for row, vote in zip(csv.DictReader(letters), (0, 0, 1, 1), strict=False):
-            voter = client.voter_by_code(row["name"], row["code"])
+    with Client(folder / "cluster") as client:
+        codes = codes_of(client, folder, "agm")
+        for name, vote in zip(codes, (0, 0, 1, 1), strict=False):
+            voter = client.voter_by_code(name, codes[name])
             client.cast_vote("agm", [[vote], [vote]], by=voter)
         assert ">Reached<" in desk.post("/election/close", data=about).text
         client.wait_results("agm")

@@ -13,7 +13,7 @@ import httpx2
 import pytest
 
 from quorate_cli.main import main
-from quorate_client import Client, Unauthenticated
+from quorate_client import ActionOutcome, Client, Unauthenticated, WrittenElection
 from quorate_counting.definition import Definition
 from quorate_office.elections import drafting, practice
 from quorate_office.mail import Mailer, State
@@ -108,9 +108,9 @@ def test_members_without_mail_count_as_invited_once_their_letters_are_opened(
     folder, client, server, election
 ):
     definition = replace(client.get_election_details(election).definition, codes="election")
-    client.put_draft(election := "with-own-codes", definition)
-    seen = client.get_draft(election).definition_hash
-    assert drafting.announce(client, election, seen, codes=CodeList(folder / "letters.csv"))
+    written = WrittenElection(election := "with-own-codes", definition)
+    created = drafting.create(client, written, codes=CodeList(folder / "letters.csv"))
+    assert created.outcome == ActionOutcome.DONE
     about, page = {"election": election}, f"/election?name={election}"
     change(folder, mail=MailAccount())
     with browser_at_desk(folder) as desk:

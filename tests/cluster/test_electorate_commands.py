@@ -109,9 +109,8 @@ def waiting(client):
 @pytest.mark.parametrize("kind", ["plain", "held"])
 def test_election_states_each_correction_of_its_voters(client, officer, kind):  # noqa: PLR0915
     ada, ben, cyn, dee, eli = club(client, kind)
-    client.register_voter(
-        f"Unsigned {kind}", group=kind, key=Ed25519PrivateKey.generate().public_key()
-    )
+    unsigned = VoterKey(f"Unsigned {kind}", Ed25519PrivateKey.generate())
+    client.register_voter(unsigned.name, group=kind, key=unsigned.key.public_key())
     settings = f"{USUAL}\nlatecomers = 2\nofficers_see_voters = true"
     file = write_election(HERE, kind, HELD if kind == "held" else PLAIN, settings, kind)
     officer.type("election", "draft", str(file))
@@ -122,9 +121,13 @@ def test_election_states_each_correction_of_its_voters(client, officer, kind):  
         set_peers(client, kind, SealedStage.OPEN)
     officer.type("election", "codes", kind, "--output", "codes.csv")
     first = {row["name"]: row["code"] for row in rows("codes.csv")}
-    assert list(first) == [ada, ben, cyn, dee, eli, f"Unsigned {kind}"]
+    assert list(first) == [ada, ben, cyn, dee, eli, unsigned.name]
     assert vote(client, kind, first[ada])
-    assert vote(client, kind, first[f"Unsigned {kind}"])
+    if kind == "held":  # a key file cannot seal a ballot, so its owner gets a code
+        assert vote(client, kind, first[unsigned.name])
+    else:
+        assert first[unsigned.name] == ""
+        assert client.cast_vote(kind, [[0]], by=unsigned).outcome == CastBallotOutcome.COUNTED
 
     Path("late.csv").write_text(f"name,email,group\nFay {kind},fay@{kind}.example,{kind}\n")
     told = officer.type("roll", "import", "late.csv", *CODES, "--yes", "--new-people")
@@ -196,7 +199,8 @@ def test_lasting_codes_follow_the_roll_unless_they_have_voted(client, officer):
     own = client.cast_vote("lasting", [[0]], by=VoterKey("Own key", key))
     assert own.outcome == CastBallotOutcome.COUNTED
     assert first == {each.name: each.code for each in codes_in(HERE)}
-    assert "Own key" not in announce(client, HERE, "lasting-2", HELD, "latecomers = 0", "lasting")
+    settings = 'codes = "lasting"\nlatecomers = 0'
+    assert "Own key" not in announce(client, HERE, "lasting-2", HELD, settings, "lasting")
     assert vote(client, "lasting", first[ada])
 
     assert "'lasting' has voted" in officer.type("code", "reissue", ada, *CODES)

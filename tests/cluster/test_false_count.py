@@ -14,6 +14,7 @@ from quorate_office.sealed.actions import publication
 from quorate_record.formats import archive
 from quorate_record.trustees.decrypt import AuditedRecord
 from quorate_record.trustees.session import RefusedError
+from support.clubs.electorates import codes_of
 from support.nodes.cluster import LocalCluster
 from support.processes.cli_user import Desk
 from support.sealed.hall import CODES, Hall, enroll
@@ -78,7 +79,8 @@ def test_the_officer_does_not_publish_a_false_count(client, capsys):
     officer, ends = Desk(capsys), datetime.now(UTC).replace(microsecond=0) + timedelta(days=1)
     Path("chair.toml").write_text(ELECTION.format(ends=ends.isoformat()))
     officer.type("election", "announce", "chair.toml", "--yes")
-    vote_and_close(client, "chair", members(client))
+    codes = codes_of(client, Path(), "chair")
+    vote_and_close(client, "chair", [client.voter_by_code(code=codes[name]) for name in VOTERS])
     for _ in range(2):  # the second attempt finds the ballots open and counted
         assert "count differently" in officer.type(
             "election", "open", "chair", "--yes", exit_code=6

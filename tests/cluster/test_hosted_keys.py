@@ -6,9 +6,11 @@ from datetime import UTC, datetime
 import pytest
 
 from quorate_client import Client, Profile
+from quorate_client.acting import acting_for
 from quorate_client.pool import POOL
 from quorate_office.accounts.model import EventKind
 from quorate_office.sealed.election_key import ElectionKey
+from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_web.desk.hosted.app import make_hosted_desk
 from quorate_web.desk.state import DeskSite
 from quorate_web.server.cluster import ClusterClient
@@ -16,13 +18,14 @@ from quorate_web.server.rendering import Renderer
 from quorate_web.server.settings import Settings
 from support.browsers.passkeys import OFFICERS, DeskBrowser, signed_in_client
 from support.nodes.cluster import LocalCluster, eventually
+from support.sealed.frozen_roll import freeze_roll
 from support.sealed.hall import Hall, enroll
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 OF_MEETING, OF_ELECTION = "/meeting/secret/backup", "/secret/backup"
 SHEET = "/meeting/secret/sheet"
-BOARD = """name = "board"
+BOARD = """\
 groups = ["members"]
 ends = 2099-01-01T12:00:00Z
 sealed = true
@@ -120,20 +123,25 @@ def test_a_meetings_key_goes_only_to_its_maker(folder, client, ben, name):
     assert savers(ben, name) == [account.name] * 2
 
 
-def test_an_elections_key_and_passphrase_go_only_to_its_maker(folder, ben):
-    (folder / "board.toml").write_text(BOARD)
-    maker, page, draft = colleague(ben, "Cyn"), "/secret?file=board.toml", {"file": "board.toml"}
+@pytest.mark.parametrize("name", ["board", "older"])
+def test_an_elections_key_and_passphrase_go_only_to_its_maker(folder, client, ben, name):
+    file = folder / f"{name}.toml"
+    file.write_text(f'name = "{name}"\n{BOARD}')
+    maker = colleague(ben, f"Cyn {name}")
+    page, draft = f"/secret?file={file.name}", {"file": file.name}
     words = hidden(maker.get(page), "suggested")
     assert words not in ben.get(page).text
     assert not is_key(maker.post(OF_ELECTION, data=draft | {"suggested": words}))
     assert is_key(save(maker, OF_ELECTION, suggested=words, **draft))
     assert not is_key(save(ben, OF_ELECTION, **draft))
 
+    if name == "older":  # as version 0.3 left it
+        with acting_for("Cyn older"):
+            frozen = freeze_roll(client, SetupFolder(file), words)
+        ElectionKey.at(folder, frozen.election_id).path.with_suffix(".maker").unlink()
     typed = {"seen": hidden(maker.get(page), "seen"), "passphrase": words, "sure": "yes"}
     assert maker.post("/secret/announce", data=draft | typed).url.path == "/election"
-    for file in folder.glob("keys/*.maker"):  # as version 0.3 left it
-        file.unlink()
     for officer in (maker, ben):
-        assert not is_key(officer.get(OF_ELECTION, params={"name": "board"}))
-        assert is_key(save(officer, OF_ELECTION, name="board")) == (officer is maker)
-    assert savers(ben, "board") == ["Cyn", "Cyn"]
+        assert not is_key(officer.get(OF_ELECTION, params={"name": name}))
+        assert is_key(save(officer, OF_ELECTION, name=name)) == (officer is maker)
+    assert savers(ben, name) == [f"Cyn {name}"] * 2

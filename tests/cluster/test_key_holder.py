@@ -21,6 +21,7 @@ from support import second_reader
 from support.browsers.qr_codes import seen_in
 from support.nodes.cluster import LocalCluster, eventually
 from support.processes.cli_user import Desk
+from support.sealed.frozen_roll import freeze_roll
 from support.sealed.on_nodes import enroll, set_peers
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
@@ -30,6 +31,7 @@ FILE = """\
 name = "{name}"
 groups = ["staff"]
 key_holder = "officer"
+codes = "lasting"  # the members have keys, and no codes
 close_by_hand = true
 ends = {ends}
 
@@ -100,12 +102,12 @@ def test_every_acknowledged_ballot_is_counted_though_each_step_is_interrupted(
     for step in (
         (SetupFolder, "write_draft"),
         (ElectionKey, "create"),
-        (Client, "freeze_roll"),
+        (Client, "change_electorate"),
         (keystore.KeyFile, "unlock"),
         (Client, "announce_sealed"),
     ):
         interrupt(*step, *announce)
-    assert "the roll is frozen" in capsys.readouterr().err
+    assert "it has its own list of voters" in capsys.readouterr().out
     assert officer.ask("election", *announce)["outcome"] == "UNCHANGED"
     set_peers(client, "board", SealedStage.OPEN)
     assert "voting ends at" in officer.type("election", "open", "board", "--yes", exit_code=3)
@@ -235,7 +237,7 @@ def test_a_changed_file_is_not_announced_as_it_was_and_an_empty_election_ends(cl
     file = write("empty")
     interrupt(SetupFolder, "write_draft", "announce", file, "--yes")
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(Client, "announce_sealed", lambda *_: None)
+        patch.setattr(Client, "announce_sealed", lambda *_, **__: None)
         interrupt(Client, "announce_sealed", "announce", file, "--yes")
     Path(file).write_text(Path(file).read_text().replace("Ben", "Bea"))
     assert "thaw" in officer.type("election", "announce", file, "--yes", exit_code=6)
@@ -249,10 +251,11 @@ def test_a_changed_file_is_not_announced_as_it_was_and_an_empty_election_ends(cl
     officer.type("election", "annul", "next", "--reason", "a test", "--yes")
 
 
-def test_a_code_beyond_the_limit_is_refused_with_that_limit(officer):
+def test_a_code_beyond_the_limit_of_a_frozen_roll_is_refused_with_that_limit(client, officer):
     file = Path(write("limited"))
-    file.write_text("reissues = 1\n" + file.read_text())
+    file.write_text(file.read_text().replace('codes = "lasting"', "reissues = 1"))
     officer.type("roll", "add", "Cy Late", "--group=guests", "--codes=letters.csv")
+    freeze_roll(client, SetupFolder(file))
     officer.type("election", "announce", str(file), "--yes")
     reissue = ("code", "reissue", "Cy Late", "--codes=letters.csv")
     officer.type(*reissue)

@@ -36,6 +36,7 @@ from quorate_record.formats import archive
 from quorate_record.meetings import MeetingTerms, VoteDraft, card_name
 from quorate_record.trustees import decrypt, session
 from quorate_record.trustees.files import AllAccepted, PublicKeys
+from support.clubs.electorates import codes_of
 from support.nodes.cluster import LocalCluster, eventually
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
@@ -96,6 +97,8 @@ def cast(client, folder, election, name, card=0):
     code, cluster = codes(folder).get(name).code, client.get_roll_head().cluster
     name, code = (card_name(card), derive_card_code(code, card)) if card else (name, code)
     file, by = folder.parent / secrets.token_hex(8), VoterKey.from_code(name, code, cluster)
+    if client.get_election(election).electorate:
+        by = client.voter_by_code(code=codes_of(client, folder, election)[name])
     sealed = client.get_sealed_election(election, e=client.get_election(election).sealed)
     client.seal_vote(sealed, [[0]], file, by=by)
     assert client.cast_sealed(file).is_cast

@@ -1,4 +1,4 @@
-"""A member who is added during a secret ballot is offered it only if the nodes would accept it."""
+"""A member who is added to a frozen roll is offered a secret ballot only if the nodes accept it."""
 
 from pathlib import Path
 
@@ -9,10 +9,12 @@ from quorate_client import Client, Profile, SealedStage
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import CodeList
+from quorate_office.sealed.setup_folder import SetupFolder
 from support.browsers.web_app import web_app
 from support.nodes.cluster import LocalCluster
 from support.pages.officer import open_desk
 from support.processes.cli_user import Desk
+from support.sealed.frozen_roll import freeze_roll
 from support.sealed.on_nodes import set_peers
 from support.services.mail_server import MailServer
 
@@ -29,7 +31,7 @@ questions = [{ text = "Who?", choices = ["Ann", "Bo"] }]
 
 @pytest.fixture
 def officer(tmp_path, monkeypatch, capsys):
-    """A terminal at a cluster with two open elections. Only `lenient` admits latecomers."""
+    """A terminal at a cluster with two older elections. Only `lenient` admits latecomers."""
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
     Path("members.csv").write_text("name\nAda\nBen\nCyn\nDan\nEve\n")
@@ -39,6 +41,7 @@ def officer(tmp_path, monkeypatch, capsys):
         officer.type("roll", "import", "members.csv", *CODES)
         for name, admits in (("strict", "false"), ("lenient", "true")):
             Path(f"{name}.toml").write_text(f'name = "{name}"\nlate_roll = {admits}\n{FILE}')
+            freeze_roll(client, SetupFolder(Path(f"{name}.toml")))
             officer.type("election", "announce", f"{name}.toml", "--yes")
             set_peers(client, name, SealedStage.OPEN)
         yield officer

@@ -132,7 +132,8 @@ def officer(club: Club) -> Generator[HostedOfficer]:
 
 def test_an_unfinished_election_is_named(club: Club, fingerprint: str) -> None:
     assert "the election 'past'" in club.move("Move your folder", fails=True)
-    with (club.network.desk.files / FOLDER / "letters.csv").open(encoding="utf-8-sig") as file:
+    club.run("cd ~/quorate-elections; quorate election codes past --output /root/codes.csv")
+    with (club.network.desk.files / "root/codes.csv").open(encoding="utf-8-sig") as file:
         codes = [row["code"] for row in csv.DictReader(file)]
     vote = f"quorate vote past Ann --fingerprint {fingerprint} --code-from -"
     votes = "".join(f"{vote} <<<{code}\nrm past.ballot\n" for code in codes)

@@ -73,10 +73,6 @@ def computers(cluster, tmp_path_factory):
         (pc.folder / "members.csv").write_bytes("\r\n".join(["name,group,email", *rows]).encode())
         pc.type("roll import members.csv --codes letters.csv")
         (mac.folder / "letters.csv").write_bytes((pc.folder / "letters.csv").read_bytes())
-        with (pc.folder / "letters.csv").open(newline="", encoding="utf-8-sig") as letters:
-            for number, row in enumerate(csv.DictReader(letters)):
-                for each in (pc, mac):
-                    (each.folder / f"code{number}").write_bytes(f"{row['code']}\r\n".encode())
         club = f"--name Club --contact Ada --zone {ZONE} --url https://vote.example.org"
         for each in (pc, mac):
             each.type(f"organisation set {club}")
@@ -92,6 +88,15 @@ def write_election(pc, name, more):
     ends = (datetime.now(UTC) + timedelta(days=1)).replace(microsecond=0).isoformat()
     text = ELECTION.format(name=name, ends=ends, more=more)
     (pc.folder / "election.toml").write_text(text, encoding="utf-8", newline="\r\n")
+
+
+def write_codes(pc, election):
+    """Put each member's code for the election into a file: code0, code1 and so on."""
+    pc.type(f"election codes {election} --output codes.csv")
+    with (pc.folder / "codes.csv").open(newline="", encoding="utf-8-sig") as letters:
+        for number, row in enumerate(csv.DictReader(letters)):
+            (pc.folder / f"code{number}").write_bytes(f"{row['code']}\r\n".encode())
+    (pc.folder / "codes.csv").unlink()
 
 
 def test_every_module_but_those_of_the_servers_imports(pc):
@@ -113,6 +118,7 @@ def test_a_plain_election_runs_from_its_invitations_to_its_certificate(pc):
         pc.type(f"mail invite {name} --codes letters.csv {account} --yes")
         assert len(mail.mails) == len(NAMES)
 
+    write_codes(pc, name)
     for _ in range(2):
         assert "counted" in pc.type(f"vote {name} Łukasz --code-from code0 --ballot one.ballot")
     assert "choice" not in json.loads((pc.folder / "one.ballot").read_bytes())
@@ -134,6 +140,7 @@ def test_a_secret_ballot_is_cast_opened_and_audited(pc):
     write_election(pc, "Chair: who?", 'key_holder = "officer"')
     name = "'Chair: who?'"  # no file can have it
     [e] = re.findall('"e": "(.+?)"', pc.type("election announce election.toml --yes --json"))
+    write_codes(pc, name)
     for n in range(len(NAMES)):
         pc.type(f"vote {name} Ann --code-from code{n} --ballot s{n}.ballot --fingerprint '{e}'")
     pc.type(f"election close {name} --yes")

@@ -22,6 +22,7 @@ from support.browsers.web_app import web_app
 from support.nodes.cluster import LocalCluster, eventually
 from support.pages.officer import open_desk
 from support.processes.cli_user import Desk
+from support.sealed.frozen_roll import freeze_roll
 from support.services.mail_server import MailServer, text_of
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]
@@ -73,10 +74,10 @@ class Foundation:
         account = MailAccount(server=mail.url, sender="votes@example.org")
         Organisation(name="The Foundation", site=site, mail=account).save(self.office)
 
-    def write(self, name, settings=""):
+    def write(self, name):
         ends = datetime.now(UTC).replace(microsecond=0) + timedelta(days=1)
         written = ELECTION.format(name=name, ends=ends.isoformat())
-        (self.office / "e.toml").write_text(f"{settings}\n{written}")
+        (self.office / "e.toml").write_text(written)
         return TrusteeRelay(self.office / "e.toml")
 
     def officer(self, *words, exit_code=0):
@@ -177,7 +178,7 @@ def vote_and_close(client, club, relay):
 
 
 def announce_while_the_leader_dies(cluster, club):
-    relay = club.write("board", 'codes = "election"\naudience = "members"')
+    relay = club.write("board")
     club.progress(*EMAILS)
     club.make_key("Ada")
     assert "Bea and Cyn" in club.officer("election", "freeze", "e.toml", "--yes", exit_code=4)
@@ -272,15 +273,13 @@ def test_desk_advances_the_relay_itself_and_asks_the_officer_only_to_confirm(clu
     eventually(lambda: club.subjects("Cyn") or None, "all have their links")
     for name in NAMES:
         club.make_key(name)
-    shows(desk, "Next, freeze the member list")
+    shows(desk, "Next, fix who may vote")
     yes = {"file": "e.toml", "sure": "yes"}
     eventually(lambda: club.subjects("Votes") or None, "the officer is told")
     desk.post("/sealed/go-on", data=yes | {"step": "FREEZE"})
     eventually(lambda: club.subjects("Cyn")[1:] or None, "all are asked to accept")
     assert club.officer("page", "trustee").strip() in shows(desk, "compare this fingerprint")
-    assert "is frozen until" in desk.get("/roll").text
-    end = datetime.fromtimestamp(relay.setup.definition().ends_us / 1e6, UTC)
-    assert f"end of council, {end:%Y-%m-%d}" in club.officer("roll", "remove", "ann", exit_code=3)
+    assert "is frozen until" not in desk.get("/roll").text
     for name in (*NAMES, *NAMES):
         club.next(name, "--yes")
     shows(desk, "The election can be announced")
@@ -301,3 +300,28 @@ def test_desk_advances_the_relay_itself_and_asks_the_officer_only_to_confirm(clu
     assert "Key declared lost" not in shows(desk, "Has to open the ballots")
     desk.post("/election/annul", data=yes | {"name": "council", "reason": "a rehearsal"})
     eventually(lambda: relay.contacts().finished or None, "all are told that it is over")
+
+
+def test_older_setup_keeps_the_roll_frozen_and_is_announced_as_it_is(cluster, club, desk):
+    relay = club.write("older")
+    club.progress(*EMAILS)
+    for name in NAMES:
+        club.make_key(name)
+    assert club.progress()["stage"] == "FREEZE"
+    with Client(cluster.folder) as client:
+        frozen = freeze_roll(client, relay.setup)
+        assert "already frozen" in club.officer("election", "freeze", "e.toml", "--yes")
+        assert "is frozen until" in desk.get("/roll").text
+        end = datetime.fromtimestamp(frozen.ends_us / 1e6, UTC)
+        assert f"end of older, {end:%Y-%m-%d}" in club.officer("roll", "remove", "ann", exit_code=3)
+
+        for name in NAMES:
+            club.next(name, "--yes")
+        assert club.progress()["stage"] == "CHECK"
+        for name in NAMES:
+            club.next(name)
+        club.officer("election", "announce", "e.toml", "--yes")
+        refusal = club.officer("mail", "invite", "older", "--fresh-codes", "--dry-run", exit_code=6)
+        assert "roll is frozen" in refusal
+        vote_and_close(client, club, relay)
+    club.officer("election", "annul", "older", "--reason", "a test", "--yes")

@@ -265,8 +265,9 @@ def test_record_restored_without_keys_changes_only_by_adopting_a_newer_one(old, 
         first, repeat = old.held["open"].definition, load_setup(tmp_path, "Repeat-open.toml")[1]
         assert (repeat.definition.questions, repeat.sealed) == (
             first.questions,
-            sealed_terms(first),
+            replace(sealed_terms(first), reissues=None),  # which only a frozen roll has
         )
+        assert repeat.definition.codes == "lasting"
         for name in ("plain", "published"):  # one is still open, and one has all its ballots
             assert desk.browser.post("/restored/again", data={"name": name}).status_code == 422
 

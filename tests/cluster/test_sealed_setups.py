@@ -18,7 +18,9 @@ from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_record.crypto.trustee_keys import derive_keys
 from quorate_record.trustees.files import PublicKeys
 from support.nodes.cluster import LocalCluster
+from support.processes.cli_user import Desk
 from support.processes.killing import is_killed
+from support.sealed.frozen_roll import freeze_roll
 from support.sealed.on_nodes import enroll
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]
@@ -76,21 +78,28 @@ def announce(client, setup):
     return announcing.announce(client, setup, WORDS, makes_key=True)
 
 
+def electorates(client):
+    return [electorate.id for electorate in client.list_electorates()]
+
+
 def finish(client, setup):
-    """Announce, expect one key and one freeze, and free the roll again."""
+    """Announce, expect one key, one electorate and no freeze, and annul the election again."""
     act, definition, _ = announce(client, setup)
     assert act.outcome == ActionOutcome.DONE
     assert keys(setup) == [definition.election_id.hex()]
-    freezes = [(each.election_id, each.announced) for each in client.list_freezes()]
-    assert freezes == [(definition.election_id, True)]
+    assert (electorates(client), client.list_freezes()) == ([definition.election_id], [])
     client.submit_action_once(*actions.annulment(definition.e, "a test"))
 
 
 def freeze_held(client, setup):
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(Client, "announce_sealed", lambda *_: setups.DONE)
+        patch.setattr(Client, "announce_sealed", lambda *_, **__: setups.DONE)
         patch.setattr(announcing, "await_signatures", lambda *_: None)
         announce(client, setup)
+
+
+def freeze_as_older_release(client, setup):
+    freeze_roll(client, setup, WORDS)
 
 
 def invite(client, setup):
@@ -122,22 +131,33 @@ def test_a_killed_thaw_does_not_block_the_next_announcement(client, tmp_path):
     assert after > 8
 
 
+def test_a_killed_thaw_of_a_frozen_roll_is_finished_by_the_next(client, tmp_path):
+    for after in count(1):
+        freeze_as_older_release(client, setup := write(tmp_path))
+        was_killed = is_killed(after, setups.thaw, client, setup)
+        assert setups.thaw(client, setup).outcome == ActionOutcome.DONE
+        finish(client, setup)
+        if not was_killed:
+            break
+    assert after > 8
+
+
 def test_a_killed_freeze_and_a_killed_discard_are_finished_by_the_next(client, tmp_path):
     for after in count(1):
         relay = invite(client, setup := write(tmp_path, TRUSTEES))
         was_killed = is_killed(after, announcing.freeze, client, setup)
         assert announcing.freeze(client, setup).outcome == ActionOutcome.DONE
-        assert [each.election_id for each in client.list_freezes()] == [setup.election_id()]
+        assert electorates(client) == [setup.election_id()]
         was_killed |= is_killed(after, setups.thaw, client, setup, discard=True)
         assert setups.thaw(client, setup, discard=True).outcome == ActionOutcome.DONE
-        assert (client.list_freezes(), relay.is_used) == ([], False)
+        assert (electorates(client), relay.is_used) == ([], False)
         assert not list(setup.file.parent.glob("e.*"))
         if not was_killed:
             break
     assert after > 15
 
 
-def test_officers_who_announce_at_once_make_one_key_and_one_freeze(cluster, client, tmp_path):
+def test_officers_who_announce_at_once_make_one_key_and_one_electorate(cluster, client, tmp_path):
     setup, start = write(tmp_path), Barrier(4)
 
     def officer(_):
@@ -162,10 +182,19 @@ def test_every_step_waits_for_the_setups_lock(client, tmp_path, monkeypatch):
             relay.advance(client)
 
 
-def test_a_setup_that_was_thawed_by_its_id_starts_again(client, tmp_path):
-    freeze_held(client, setup := write(tmp_path))
+@pytest.mark.parametrize("freeze", [freeze_held, freeze_as_older_release])
+def test_a_setup_that_was_thawed_by_its_id_starts_again(client, tmp_path, freeze):
+    freeze(client, setup := write(tmp_path))
     abandon_freeze(client, setup.election_id())
     finish(client, setup)
+
+
+def test_a_roll_that_is_frozen_for_a_setup_refuses_a_removal(cluster, client, tmp_path, capsys):
+    freeze_as_older_release(client, setup := write(tmp_path))
+    removal = ("--cluster", str(cluster.folder), "roll", "remove", "member 0")
+    refusal = Desk(capsys).type(*removal, exit_code=3)
+    assert "until the end of an election that is not announced yet" in refusal
+    assert setups.thaw(client, setup).outcome == ActionOutcome.DONE
 
 
 def test_the_key_of_an_announced_election_survives_a_thaw(client, tmp_path):
@@ -191,7 +220,7 @@ def test_only_the_reviewed_file_is_announced_and_only_with_a_saved_key(client, t
         announcing.announce(client, setup, WORDS, seen=seen)
     setup.file.write_text(setup.file.read_text().replace("Ben", "Bea"))
     act = announcing.announce(client, setup, WORDS, seen=seen, makes_key=True).act
-    assert (act.outcome, keys(setup), client.list_freezes()) == (
+    assert (act.outcome, keys(setup), electorates(client)) == (
         ActionOutcome.DRAFT_CHANGED,
         [],
         [],
@@ -229,4 +258,4 @@ def test_a_review_counts_the_voters_without_reading_the_roll(client, tmp_path, m
         patch.delattr(Client, "list_voters")
         shown = announcing.review(client, setup).definition
     finish(client, setup)
-    assert (shown.classes, shown.roll) == (setup.definition().classes, setup.definition().roll)
+    assert shown.classes == setup.definition().classes

@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 
 from quorate_client import Client, ElectionState, NotDone
-from quorate_office.roll.credentials import CodeList
 from quorate_operations.chaos.run.cluster import clocks
+from support.clubs.electorates import codes_of
 from support.nodes.cluster import LocalCluster, eventually
 from support.pages.scriptless_officer import officer_at_desk
 from support.processes.cli_user import Desk
@@ -50,6 +50,7 @@ class Machine:
     def __init__(self, cluster, officer):
         self.cluster = cluster
         self.officer = officer
+        self.codes = {}
         self._clocks = clocks.Clocks(Path("clocks").absolute())
 
     def start(self, *names, **settings):
@@ -69,7 +70,12 @@ class Machine:
         Path("members.csv").write_text("Name\nAda\nBo\n")
         self.officer.type("roll", "import", "members.csv", "--codes", "letters.csv", "--yes")
         self.draft("board")
-        self.officer.type("election", "announce", "board", "--yes")
+        self.announce("board")
+
+    def announce(self, name):
+        self.officer.type("election", "announce", name, "--yes")
+        with Client(self.cluster.folder) as client:
+            self.codes[name] = codes_of(client, Path(), name)
 
     def draft(self, name):
         ends = datetime.now(UTC) + timedelta(days=5)
@@ -78,7 +84,7 @@ class Machine:
 
     def vote(self, name, election="board", timeout_s=30):
         with Client(self.cluster.folder, timeout_s=timeout_s) as client:
-            voter = client.voter_by_code(code=CodeList(Path("letters.csv"))[name].code)
+            voter = client.voter_by_code(code=self.codes[election][name])
             return client.cast_vote(election, [[0]], by=voter).outcome.name
 
     def nodes(self):
@@ -169,7 +175,7 @@ def test_after_a_leap_was_believed_every_tool_names_the_cure_and_it_works(machin
         assert "These ended too early" in desk.follow("Set the election clock back")
 
     assert officer.ask("clock", "set-back", "--yes")["ended_early"] == ["board"]
-    officer.type("election", "announce", "again", "--yes")
+    machine.announce("again")
     assert machine.vote("Bo", "again") == "COUNTED"
     assert machine.vote("Bo", "board") == "ELECTION_CLOSED"
     assert "a wrong clock has ended it early" in officer.type("election", "show", "board")

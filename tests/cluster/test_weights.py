@@ -2,15 +2,19 @@
 
 from contextlib import ExitStack
 from dataclasses import replace
+from secrets import token_bytes
 
 import pytest
 
 from quorate_client import Client, Profile, Unsupported
 from quorate_common.data_format import LATEST_FORMAT, DataFormat
 from quorate_common.upgrade_hold import HOLD_FILE, encode_hold
+from quorate_office.sealed.setup_folder import SetupFolder
+from quorate_record.meetings import MeetingTerms
 from release.user import User
 from support.nodes.cluster import LocalCluster, eventually
 from support.processes.former_program import FormerProgram, why_not
+from support.sealed.frozen_roll import freeze_roll
 
 RELEASE = "dc8bcef"
 pytestmark = [
@@ -22,7 +26,7 @@ pytestmark = [
 WEIGHTS = {"ann": 1, "ben": 1, "cyn": 1, "dov": 3, "eli": 3, "fay": 3}
 VOTES = {"ann": "yes", "ben": "yes", "cyn": "no", "dov": "no", "eli": "no"}
 RULES = {
-    "heads": "weighted = false",
+    "heads": 'weighted = false\ncodes = "lasting"\naudience = "public"',
     "every": 'weighted = true\nsmall = "accept"',
     "secret": "weighted = true",
 }
@@ -77,9 +81,13 @@ def club(tmp_path_factory, former):
             with Client(replace(profile, nodes=(node,))) as client, pytest.raises(Unsupported):
                 client.put_lease("jobs", bytes(16), 1000)
         for name in ("every", "secret"):
+            with Client(profile) as client:
+                freeze_roll(client, SetupFolder(user.folder / f"{name}.toml"))
             user.run("election", "announce", f"{name}.toml", "--yes")
             cast(user, name, ["ann", "dov"])
         (user.folder / "agm.toml").write_text(MEETING)
+        with Client(profile) as client:  # this format has no electorates, which new meetings need
+            client.put_meeting("agm", MeetingTerms(token_bytes(16), "agm", ("members",)))
         user.run("meeting", "create", "agm.toml")
         user.run("meeting", "add", "agm", "Only the gutter?")
         assert cluster.same_digest()

@@ -13,7 +13,7 @@ from quorate_cli.main import main
 from quorate_cli.options import prompts
 from quorate_client import Client
 from quorate_office.results import find_publication
-from quorate_office.roll.credentials import CodeList
+from support.clubs.electorates import codes_of
 from support.nodes.cluster import LocalCluster
 from support.pages.scriptless_officer import officer_at_desk
 
@@ -76,10 +76,10 @@ def chair(office, capsys):
     Path("chair.toml").write_text(FILE.format(name=chair.name))
     assert main(["election", "draft", "chair.toml"]) == 0
     chair.run("announce --yes")
-    codes = CodeList(Path("letters.csv"))
+    codes = codes_of(office, Path(), chair.name)
     answers = [["Ann Archer"], *(["--write-in", spelling] for spelling in SPELLINGS)]
     for number, answer in enumerate(answers):
-        Path("code").write_text(codes[f"Member {number}"].code)
+        Path("code").write_text(codes[f"Member {number}"])
         assert main(["vote", chair.name, *answer, "--code-from", "code"]) == 0
     assert "only once the result is published" in chair.run("write-ins", 3)
     chair.run("close --yes")

@@ -13,6 +13,7 @@ from quorate_record.audit.audit import audit
 from quorate_record.formats import archive
 from quorate_replication.storage.data_dir import BOOTSTRAP_MARKER
 from support import second_reader
+from support.clubs.electorates import codes_of
 from support.nodes.cluster import LocalCluster, eventually
 from support.processes.cli_user import Desk
 from support.sealed.on_nodes import enroll, set_peers
@@ -59,11 +60,12 @@ def write(name, question):
     return f"{name}.toml"
 
 
-def vote_and_open(client, officer, name, voters, answer):
+def vote_and_open(client, officer, name, answer):
     set_peers(client, name, SealedStage.OPEN)
     election_hash = client.get_election(name).sealed
     election = client.get_sealed_election(name, e=election_hash)
-    for voter in voters.values():
+    for code in codes_of(client, Path(), name).values():
+        voter = client.voter_by_code(code=code)
         file = Path(f"{name}-{voter.name}.ballot")
         client.seal_vote(election, [answer], file, by=voter)
         assert client.cast_sealed(file).is_cast
@@ -102,14 +104,14 @@ def test_election_keeps_the_rules_of_the_format_in_which_it_was_announced(cluste
         officer.type("election", "announce", write("usual", USUAL), "--yes")
         with pytest.raises(Unsupported):  # which the desk tells from an outage
             client.add_remark("usual", "Too early")
-        vote_and_open(client, officer, "usual", voters, ["Zoe"])
+        vote_and_open(client, officer, "usual", ["Zoe"])
 
         officer.type("upgrade", "release", str(cluster.folder))
         eventually(lambda: cluster.status("n1").format >= DataFormat.V9, "format 9 is enabled")
         assert review(client, officer, "usual") == (5, 0)
 
         officer.type(*announce_newer)
-        vote_and_open(client, officer, "newer", voters, [["Zoe", 2]])
+        vote_and_open(client, officer, "newer", [["Zoe", 2]])
         version, delay_us = review(client, officer, "newer")
         assert (version, delay_us > 0) == (6, True)
         refusal = officer.type("election", "confirm", "newer", "--yes", exit_code=3)

@@ -13,7 +13,8 @@ from urllib.parse import urlencode
 import pytest
 
 from quorate_cli.main import main
-from quorate_client import Client, ElectionState, Profile
+from quorate_client import ActionOutcome, Client, ElectionState, Profile
+from quorate_office.election_toml import read_election_file
 from support.browsers.web_app import web_app
 from support.clubs.electorates import announce_file
 from support.nodes.cluster import LocalCluster, eventually
@@ -22,6 +23,8 @@ from support.services.mail_server import MailServer, text_of
 
 MEMBERS = ("Ada", "Bo", "Cal", "Di", "Eli")
 USUAL = 'codes = "election"\naudience = "members"'
+LASTING = 'codes = "lasting"'
+LASTING_AND_PUBLIC = f'{LASTING}\naudience = "public"'
 CHAIR = 'text = "Who shall chair?"\nchoices = ["Ann", "Ben", "Cyn"]'
 MOTION = 'text = "Buy a boat?"\nmethod = "motion"'
 _ELECTION = """\
@@ -72,6 +75,15 @@ class Club:
         self, name: str, settings: str = USUAL, question: str = CHAIR, title: str = "Board"
     ) -> None:
         """Announce an election that ends in 2040. `settings` and `question` are its file's."""
+        announce_file(self.client, self._write(name, settings, question, title))
+
+    def announce_without_electorate(self, name: str) -> None:
+        """Announce a public election that follows the roll, as versions up to 0.7 did."""
+        definition = read_election_file(self._write(name, "", CHAIR, "Board")).definition
+        self.client.put_draft(name, definition)
+        assert self.client.announce_election(name, definition).outcome == ActionOutcome.DONE
+
+    def _write(self, name: str, settings: str, question: str, title: str) -> Path:
         if "key_holder" not in settings:
             settings += "\nsealed = false"
         ends = "2040-03-14T19:00:00Z"
@@ -79,7 +91,7 @@ class Club:
             name=name, title=title, ends=ends, settings=settings, question=question
         )
         Path(f"{name}.toml").write_text(text)
-        announce_file(self.client, Path(f"{name}.toml").absolute())
+        return Path(f"{name}.toml").absolute()
 
     def plan(self, name: str, settings: str = USUAL, question: str = MOTION, day: int = 14) -> None:
         """Create a meeting with one vote, or replace its terms."""
