@@ -106,6 +106,8 @@ def refuse_outsider(settings: Settings, name: str, by: VoterKey, outcome: str) -
     needs_other_code = has_electorate_code if entry is None else entry.needs_other_code
     if needs_other_code:
         reason = "this code is not for this election; use the one in its own invitation"
+        if not has_electorate_code:
+            reason += ' (it would take lasting codes only with codes = "lasting" in its file)'
         raise Rejected(outcome, reason)
     if entry is not None and entry.excluded and entry.election.electorate:
         reason = "you are not on this election's list of voters; ask an officer to add you"
