@@ -154,9 +154,9 @@ def test_absent_owners_are_represented_as_they_instructed(chromium, house, pictu
     ida.get_by_role("link", name="I cannot come").click()
     sees(ida, "Your request is accepted")
 
-    house.run("meeting reword agm 1 'Replace the roof?'")
+    house.run("meeting reword agm 1 'Replace the roof?' --new-meaning")
     sees(phone(mails("Hal"), "I cannot come:"), f"Earlier wording: {ROOF}", "outdated")
-    house.run(f"meeting reword agm 1 '{ROOF}'")  # the instructions count again
+    house.run(f"meeting reword agm 1 '{ROOF}' --new-meaning")  # the instructions count again
 
     house.run("meeting begin agm")
     house.run("meeting check-in agm Ada Ben Cyd Dan Eve Fay Gus 'Tom Tenant'")

@@ -88,7 +88,8 @@ def test_no_page_after_a_restore_keeps_an_officer_out(
     council: Council, chromium: Browser, held: Elections, tmp_path: Path
 ) -> None:
     backup = council.office(lambda client: client.backup(tmp_path / "backup"))
-    cluster = LocalCluster(tmp_path / "cluster", nodes=1, make=partial(restore, backup.path))
+    make = partial(restore, backup.path, key=council.cluster.folder / "backup.key")
+    cluster = LocalCluster(tmp_path / "cluster", nodes=1, make=make)
     with ExitStack() as stack, ThreadPoolExecutor(1) as thread:  # Playwright has this one's loop
         thread.submit(stack.enter_context, cluster).result()
         here, _, secret = stack.enter_context(open_desk(tmp_path)).partition("/#")

@@ -83,7 +83,7 @@ def campus(tmp_path_factory):
         announce(it, HERS[0], HELD, days=1)
         announce(it, "budget", days=2)
         announce(it, "law", HELD, group="law", days=3)
-        announce(it, "arts", settings='codes = "election"', group="arts")
+        announce(it, "arts", settings='audience = "public"', group="arts")
         announce(it, "past")
         it.run("election close past --yes")
         announce(it, "later", settings=f"{USUAL}\nopens = {in_days(1)}")

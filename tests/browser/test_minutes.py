@@ -130,7 +130,8 @@ class Owners:
         self.run("meeting hands agm 6 --for 700.50 --against 100 --abstain 0 --yes")
         self.run("meeting open agm 7")
         self.cast("agm-7", "00---------")
-        hands.enter_hands(self.client, self.folder, "agm", "7", Hands(weights=(10000, 50000, 0, 0)))
+        shown = Hands(weights=(10000, 50000, 0, 0))
+        hands.enter_hands(self.client, self.folder, "agm", "7", shown, accepts=lambda _: True)
         self.vote(8, "00001111101")
 
     def cast(self, vote, choices):

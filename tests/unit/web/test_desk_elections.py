@@ -223,7 +223,8 @@ def test_a_copy_has_the_same_ballot_with_a_free_name_and_new_dates(desk, cluster
     cluster.elections["lunch"] = replace(LUNCH, revote=True, opens_us=ENDS_US - 60_000_000)
     desk.post("/draft/write", data=shown(desk.get("/draft/new?copy=lunch").text) | {"do": "save"})
     in_a_week = int(datetime(2030, 1, 8, 19, tzinfo=UTC).timestamp()) * 1_000_000
-    assert cluster.drafts == {"lunch-2": replace(LUNCH, revote=True, ends_us=in_a_week)}
+    usual = replace(LUNCH, codes="election", audience="members", officers_see_voters=True)
+    assert cluster.drafts == {"lunch-2": replace(usual, revote=True, ends_us=in_a_week)}
 
 
 @pytest.mark.long
@@ -468,7 +469,7 @@ def test_a_new_draft_starts_with_its_own_codes_and_an_edited_one_keeps_its_setti
     typed["trustees"] = ["Ada" if secrecy == "yes" else ""]
     written, _ = read_form(shown(desk.get("/draft/new").text) | typed)
     new = written.definition
-    assert (new.codes, new.audience, new.latecomers) == ("election", "members", 12)
+    assert (new.codes, new.audience, new.latecomers) == ("election", "members", None)
     assert new.officers_see_voters == (secrecy != "yes")
     assert read_form(fields_of(written.name, new, "UTC", written.sealed))[0].definition == new
     cluster.drafts["lunch"] = LUNCH

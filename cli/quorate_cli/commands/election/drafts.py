@@ -112,7 +112,7 @@ def draft(
         require_done(saved.act)
         voters = _voters_of(client, code_list, saved.draft)
         warnings = list(saved.draft.warnings)
-        warnings += capacity_warnings(client, folder, written.definition, voters=voters)
+        warnings += capacity_warnings(client, folder, definition_of(saved.draft), voters=voters)
     document = {
         "election": written.name,
         "outcome": "DONE" if saved.is_new else "UNCHANGED",
@@ -277,12 +277,12 @@ def announce(  # noqa: PLR0913 - one argument per option
         voters = _voters_of(client, code_list, draft)
         if draft.name:
             definition = definition_of(draft)
+            drafting.require_weighting(client, folder, definition)
             warnings += capacity_warnings(client, folder, definition, voters=voters)
             source = Source(SourceKind.DRAFT, name)
             warnings += draft_warnings(client, folder, source, definition.questions)
             show_preview(settings, definition, warnings, voters)
             require_code_list(client, code_list, definition.codes)
-            drafting.require_weighting(client, folder, definition)
             confirm(f"Announce {name}? It can't be changed afterwards.", yes=yes)
         if draft.name or repeated_id is not None:
             with (

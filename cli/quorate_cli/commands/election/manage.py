@@ -287,7 +287,8 @@ def confirm_outcome(settings: Settings, name: NameArgument, yes: YesOption = Fal
         if until := manage.open_to_complaints_until(client, name):
             console.print_note(
                 f"note: complaints may come until {format_time(until)}; "
-                "the cluster refuses a confirmation before then"
+                "the cluster refuses a confirmation before then (an election that is announced "
+                "with complaints = 0 has no such time)"
             )
         confirm(f"Confirm the outcome of {name}? This cannot be undone.", yes=yes)
         with interrupt_hint(settings.election_command("status", name)):

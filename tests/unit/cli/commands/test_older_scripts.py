@@ -1,19 +1,16 @@
 """Input that an earlier release took, and that endangers no vote, gets a warning and no refusal."""
 
 import json
-from dataclasses import replace
 from pathlib import Path
 
 import pytest
 from PIL import Image
 
-from quorate_cli.commands.meeting.agenda import _default_roll_call
 from quorate_client import LocalError
 from quorate_counting.formats import table_limits
 from quorate_counting.formats.table import read_tables
 from quorate_counting.formats.text import InputError
 from quorate_office.election_toml import attachments
-from support.fakes.fake_meeting import MOTION, TERMS, meeting, vote
 from support.samples.workbooks import edited, xlsx
 
 IMPORT = ("roll", "import", "--codes", "letters.csv")
@@ -113,11 +110,3 @@ def test_election_file_may_name_a_photo_that_is_too_large_for_the_desk(terminal,
     assert err.count("warning: a photo takes much time or memory") == 1
     with pytest.raises(LocalError, match="save a smaller copy"):  # as at the desk
         attachments.prepare_photo(Path("ada.webp").read_bytes())
-
-
-@pytest.mark.parametrize("by_meeting", [False, True])
-def test_command_makes_an_amendment_a_roll_call_only_if_the_meeting_does(capsys, by_meeting):
-    terms = replace(TERMS, roll_call=by_meeting)
-    motion = vote(draft=replace(MOTION, roll_call=True))
-    assert _default_roll_call(meeting(terms=terms), motion, secret=False) == by_meeting
-    assert ("this amendment is not" in capsys.readouterr().err) != by_meeting

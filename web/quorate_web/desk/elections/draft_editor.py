@@ -232,7 +232,7 @@ async def edit(ctx: DeskContext) -> Response:
     draft = await ctx.client.get_draft(ctx.query("name"))
     definition = drafting.definition_of(await read_settled(ctx, draft))
     statements = await long_statements(ctx, definition)
-    filled = with_usual_access(fields_of(draft.name, definition, ctx.zone, statements=statements))
+    filled = fields_of(draft.name, definition, ctx.zone, statements=statements)
     if definition.named_voters:
         members = await read_draft_voters(ctx, draft.name)
         filled = await _with_voters(ctx, [member.login_id for member in members], filled)
