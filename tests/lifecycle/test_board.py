@@ -205,6 +205,7 @@ def test_restore_repeats_no_mail(world, is_shared, has_ended):
     if not has_ended:  # the result was not due at the restore, so it still comes
         mailer = Mailer(world.installation.folder)
         wait_until(lambda: not mailer.reminders(name), "the reminder is dropped")
+        world.installation.run("election", "restored", "--done", "--yes")  # or it would be held
         world.clock.shift(timedelta(hours=2))
         for _, mail in Secretary(world).await_mail(len(DIRECTORS)):
             assert mail["Subject"].startswith("Result")
