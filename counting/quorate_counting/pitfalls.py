@@ -67,7 +67,7 @@ def find_false_candidates(question: Question) -> Iterator[Pitfall]:
         return
     if motion_choices(question.choices):
         yield Pitfall(
-            "Yes and No would be counted like candidates, so a tie would not reject; "
+            "Yes and No would be counted like candidates, so a tie would not reject the proposal; "
             'write method = "motion" to have it adopted or rejected',
             code="yes-no-candidates",
         )
@@ -85,8 +85,8 @@ def find_false_candidates(question: Question) -> Iterator[Pitfall]:
             )
         elif fills_several and _means_nobody(choice):
             yield Pitfall(
-                f"{choice!r} would be counted like a candidate, and keep only one seat vacant; "
-                f'write none_of_the_above = "{choice}"',
+                f"{choice!r} would be counted like a candidate, and could keep only one seat "
+                f'vacant; write none_of_the_above = "{choice}"',
                 code="nobody-candidate",
                 choice=choice,
             )

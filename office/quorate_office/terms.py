@@ -166,9 +166,11 @@ def require_weighting(definition: Definition, weights: Collection[int]) -> None:
 def require_openable(written: WrittenElection, weights: Collection[int]) -> None:
     """Raise LocalError if a secret ballot's file has settings of a frozen roll, or by rule 4."""
     if written.sealed is not None and written.sealed.late_roll:
-        raise LocalError("remove late_roll: latecomers says how many members may be added")
+        problem = "remove late_roll: latecomers says how many members may be added"
+        raise local_error(problem, code="setting-outdated", setting="late_roll")
     if written.sealed is not None and written.sealed.reissues is not None:
-        raise LocalError("remove reissues: any code that has not voted can be replaced")
+        problem = "remove reissues: any code that has not voted can be replaced"
+        raise local_error(problem, code="setting-outdated", setting="reissues")
     require_weighting(written.definition, weights)
 
 

@@ -139,7 +139,7 @@ def test_impossible_totals_are_refused_and_named_members_are_added_up(owners):
     owners.follow("Tick members")
     [eve] = [str(it.number) for it in owners.client.list_voters() if it.name == "Eve"]
     shown = desk.press("Show the outcome", {"hand1": eve})
-    assert "Say how the members without a tick voted. They are 4." in shown
+    assert "Members without a tick: 4. Say how they voted." in shown
     shown = desk.press("Show the outcome", {"others": "0"})
     assert "Members without a tick: 4. They count as “Yes”." in shown
     assert "500, which is 62.5% of what those entitled hold" in shown

@@ -78,8 +78,8 @@ MESSAGES = {
     ),
     "AWAITS_WRITE_INS": "write-ins could change the result; see `quorate election write-ins`",
     "NOT_HELD": (
-        "only an election that is held after a restore can be reopened, and no meeting's vote; "
-        "see `quorate election restored`"
+        "only an election that is held after a restore can be reopened, and a meeting's vote "
+        "never can; see `quorate election restored`"
     ),
     "WRITE_INS_REVIEWED": "the write-ins have been reviewed, and that cannot be changed",
     "MEETING_NOT_ENDED": "it is a vote of a meeting that has not ended; see `quorate meeting end`",

@@ -48,7 +48,7 @@ def find_ambiguities(
     stated = other_seats(question, title, is_only_question=is_only_question)
     if stated and "seats" not in table:
         reason = (
-            f"the wording speaks of {stated} seats, and one would be filled; "
+            f"the wording speaks of {stated} seats, but only one would be filled; "
             f"write seats = {stated}, or seats = 1"
         )
         yield Ambiguity("seats", Message(reason, code="seats-unstated", stated=stated))

@@ -63,7 +63,8 @@ def prepare_photo(source: bytes) -> Attachment:
         problem = "is not a JPEG, PNG or WebP image, or is damaged; save it as JPEG"
         raise LocalError(Message(problem, code="photo-invalid")) from None
     except OSError as error:
-        raise LocalError(f"cannot be read just now: {error}") from error
+        problem = f"cannot be read just now: {error}"
+        raise LocalError(Message(problem, code="photo-unreadable", reason=error)) from error
 
 
 def _shrink(source: bytes) -> bytes:

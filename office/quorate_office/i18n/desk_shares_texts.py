@@ -48,18 +48,15 @@ REPLACED_TEXTS = {
         )
     ],
     _(
-        "Members differ in {shares}, and this election ignores that. Edit the draft, and "
-        "choose “By {shares}” or “One vote each”."
+        "Members differ in {shares}. In the meeting's settings, choose “By {shares}” or “One vote "
+        "each”."
     ): [
         (
-            "Members have different weights, and this election ignores them. Edit the draft, and "
-            "choose “By weight” or “One vote each”."
+            "Members have different weights. In the meeting's settings, choose “By weight” or “One "
+            "vote each”."
         )
     ],
     _("Enter the member's {shares}."): [("Enter the member's share.")],
-    _("You cannot remove members, or change their group or {shares}."): [
-        ("You cannot remove members, or change their group or weight.")
-    ],
     _("Here each paper counts once. The result is counted by {shares}."): [
         ("Here each paper counts once. The result applies the weights.")
     ],

@@ -402,8 +402,8 @@ def warn_of_left_out(plan: HandsPlan, hands: Hands) -> list[Message]:
         return []
     count = len(plan.holders)
     text = (
-        "the totals leave out some who were entitled; check that they include the proxies "
-        f"({count}), who count with their holders' hands"
+        "the totals leave out some members who were entitled; check that they include the "
+        f"proxies ({count}), which count with their holders' hands"
     )
     return [Message(text, code="hands-left-out", count=count)]
 

@@ -72,7 +72,7 @@ ACTION_ERRORS: Mapping[ActionOutcome, Text] = {
     ActionOutcome.AWAITS_CASTING_VOTE: lazy("A motion is tied. Record the casting vote first."),
     ActionOutcome.AWAITS_WRITE_INS: lazy("Write-ins could change the result. Review them first."),
     ActionOutcome.NOT_HELD: lazy(
-        "Only an election that is held after a restore can be reopened, and no meeting's vote."
+        "Only an election that is held after a restore can be reopened. A meeting's vote never can."
     ),
     ActionOutcome.WRITE_INS_REVIEWED: lazy(
         "The write-ins have been reviewed, and that cannot be changed."

@@ -379,8 +379,8 @@ def _require_seats_meant(form: Form, definition: Definition) -> None:
         field = f"q{index}.{SEATS_MEANT}"
         if stated and not form.is_set(field):
             reason = lazy(
-                "The wording speaks of %(stated)s, but “Seats” says %(seats)s. Change one of them, "
-                "or tick “The number of seats is right”.",
+                "The wording gives the number of seats as %(stated)s, but “Seats” says %(seats)s. "
+                "Change one of them, or tick “The number of seats is right”.",
                 stated=stated,
                 seats=question.seats,
             )

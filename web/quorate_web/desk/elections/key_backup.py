@@ -25,8 +25,8 @@ from quorate_web.server.i18n.errors import error_text
 
 RIGHT_PASSPHRASE = lazy("Your passphrase is right. Keep the paper and the backup safe.")
 NO_PASSPHRASE = lazy(
-    "This key was made in a terminal, without a passphrase. To save an encrypted copy, repeat "
-    "“quorate election announce” there, and add “--backup” and a file name."
+    "This key was made in a terminal without a passphrase, so the desk cannot save or print it. "
+    "The command that made the key can save an encrypted copy. Its help says how."
 )
 
 

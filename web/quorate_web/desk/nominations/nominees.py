@@ -33,6 +33,7 @@ _ANSWER_FIELDS = {
     "nominations-photos-full": "upload",
     "photo-invalid": "upload",
     "photo-too-large": "upload",
+    "photo-unreadable": "upload",
 }
 
 

@@ -126,24 +126,24 @@ TEXTS = {
         "%(count)s of the %(members)s members cannot vote, because their groups are left out."
     ),
     "yes-no-candidates": lazy(
-        "Yes and No would be counted like candidates, so a tie would not reject. Make this "
-        "question a motion."
+        "Yes and No would be counted like candidates, so a tie would not reject the proposal. "
+        "Make this question a motion."
     ),
     "answers-unnamed": lazy(
-        "Only its position says whether “%(choice)s” is yes or no. Edit the draft, and enter what "
-        "each answer counts as."
+        "It is unclear whether “%(choice)s” means yes or no. Edit the draft, and enter what each "
+        "answer counts as."
     ),
     "seats-unstated": lazy(
-        "The wording speaks of %(stated)s seats, and one would be filled. Edit the draft, and "
-        "enter the number under “Seats”."
+        "The wording speaks of %(stated)s seats, but only one would be filled. Edit the draft, "
+        "and enter the number under “Seats”."
     ),
     "abstain-candidate": lazy(
         "“%(choice)s” would be counted like a candidate, and could be elected. Remove it, since "
         "voters can leave a question blank."
     ),
     "nobody-candidate": lazy(
-        "“%(choice)s” would be counted like a candidate, and keep only one seat vacant. Remove it, "
-        "and use the setting for none of the above."
+        "“%(choice)s” would be counted like a candidate, and could keep only one seat vacant. "
+        "Remove it, and use the setting for none of the above."
     ),
     "seats-differ": lazy(
         "Question %(number)s speaks of %(stated)s, but elects %(seats)s. Enter %(stated)s under "

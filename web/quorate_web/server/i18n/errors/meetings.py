@@ -59,7 +59,7 @@ TEXTS = {
     "hands-needs-upgrade": lazy(
         "To enter it again after the meeting, every server needs version 0.5. Ask your operator."
     ),
-    "hands-others-missing": lazy("Say how the members without a tick voted. They are %(count)s."),
+    "hands-others-missing": lazy("Members without a tick: %(count)s. Say how they voted."),
     "hands-unfit": lazy("In one row, the number of members does not fit their weight. Check both."),
     "vote-awaits-paper": lazy("A vote waits for its paper ballots. Enter them first, or annul it."),
     # The door
@@ -71,7 +71,7 @@ TEXTS = {
     ),
     "guest-alike": lazy(
         "The member list has a similar name: %(names)s. If you mean that member, enter their name "
-        "and clear the first box below. Otherwise tick the second box too."
+        "and clear “This person is no member”. Otherwise also tick “Yes, this is another person”."
     ),
     "guest-is-member": lazy(
         "%(name)s is a member, so clear the box below. For another person of that name, add "

@@ -98,7 +98,10 @@ TEXTS = {
         "The column %(column)s is not used, so new members get one vote each. If it has their "
         "numbers of votes, go back and choose it."
     ),
-    "answer-unused": lazy("This line cannot be the member %(other)s. Upload the list again."),
+    "answer-unused": lazy(
+        "The person on this line cannot be matched with the member %(other)s. Upload the list "
+        "again."
+    ),
     "import-unanswered": lazy("Nothing was done. Upload the list again, and answer its questions."),
     "namesake": lazy("%(other)s is already a member. Is this really another person?"),
     "namesake-removed": lazy(

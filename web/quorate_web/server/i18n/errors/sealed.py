@@ -76,6 +76,10 @@ TEXTS = {
         "ballots."
     ),
     "setup-file-unreadable": lazy("%(file)s cannot be read. Remove it to start again."),
+    "setting-outdated": lazy(
+        "The election's file has the setting “%(setting)s”, which no longer applies. Remove it "
+        "from the file."
+    ),
     "setup-ended": lazy("The end has passed: nobody could vote."),
     "setup-frozen": lazy("This election's voters are already fixed."),
     "setup-not-drafted": lazy("The trustees need a new draft. Open the election's page again."),

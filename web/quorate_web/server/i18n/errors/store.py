@@ -18,6 +18,14 @@ TEXTS = {
         "%(file)s was moved, deleted or replaced while the desk was running. Stop Quorate. If the "
         "file is missing, put it back or restore a backup. Then start Quorate again."
     ),
+    "store-held": lazy(
+        "This version of Quorate would convert the data in %(folder)s, but the upgrade of the "
+        "servers is on hold. Use the previous version, or ask your operator to finish the upgrade."
+    ),
+    "store-older-desk": lazy(
+        "This version of Quorate would convert the data in %(folder)s, but an older desk still "
+        "uses it. Use that desk's version, or stop that desk and upgrade it."
+    ),
     # A shared store
     "store-unavailable": lazy(
         "Too few of the servers answer. Try again in a moment. If it lasts, tell the person who "
