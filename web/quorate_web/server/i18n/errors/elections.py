@@ -122,9 +122,6 @@ TEXTS = {
         "count heads, or a meeting's attendance."
     ),
     # Warnings about a draft's rules
-    "most-left-out": lazy(
-        "%(count)s of the %(members)s members cannot vote, because their groups are left out."
-    ),
     "yes-no-candidates": lazy(
         "Yes and No would be counted like candidates, so a tie would not reject the proposal. "
         "Make this question a motion."
@@ -136,10 +133,6 @@ TEXTS = {
     "seats-unstated": lazy(
         "The wording speaks of %(stated)s seats, but only one would be filled. Edit the draft, "
         "and enter the number under “Seats”."
-    ),
-    "abstain-candidate": lazy(
-        "“%(choice)s” would be counted like a candidate, and could be elected. Remove it, since "
-        "voters can leave a question blank."
     ),
     "nobody-candidate": lazy(
         "“%(choice)s” would be counted like a candidate, and could keep only one seat vacant. "
