@@ -202,7 +202,11 @@ def test_restore_repeats_no_mail(world, is_shared, has_ended):
 
     backup_file, _ = world.backup
     recovery.replace_installation(world, backup_file, ())
-    if not has_ended:  # the result was not due at the restore, so it still comes
+    if has_ended:
+        client = world.installation.client
+        wait_until(lambda: client.get_election(name).held, "the decision is held")
+        assert client.publish_results(name)
+    else:  # the result was not due at the restore, so it still comes
         mailer = Mailer(world.installation.folder)
         wait_until(lambda: not mailer.reminders(name), "the reminder is dropped")
         world.installation.run("election", "restored", "--done", "--yes")  # or it would be held
