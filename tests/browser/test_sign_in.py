@@ -41,6 +41,7 @@ name = "assembly"
 title = "General assembly"
 groups = ["members"]
 self_check_in = true
+weighted = false
 {USUAL}
 
 [[questions]]

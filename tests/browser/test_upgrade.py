@@ -78,6 +78,8 @@ def announce(chromium, former, folder, site):
     officer = User(folder, former)
     ends = datetime.now(UTC).replace(microsecond=0) + timedelta(days=1)
     page = officer.run("page", "hash").stdout.split()[0]
+    if page == User(folder).run("page", "hash").stdout.split()[0]:
+        page = page[::-1]  # no upgrade has changed the page yet, and its approval is to be tested
     (folder / "board.toml").write_text(ELECTION.format(ends=ends.isoformat(), page=page))
     (folder / "members.csv").write_text("name,group\n" + "".join(f"{n},members\n" for n in VOTERS))
     officer.run("roll", "import", "members.csv", "--codes", "codes.csv")
@@ -139,6 +141,7 @@ def test_browsers_keep_their_ballots_logins_and_keys_through_an_upgrade(chromium
             unsent.press("Cast my ballot")
         unsent.page.goto("about:blank")
         unsent.page.unroute("**/sealed/cast")
+        logged_in.unfold("Help")
         logged_in.page.get_by_role("link", name="My elections").click()
         logged_in.page.wait_for_url("**/elections")
 

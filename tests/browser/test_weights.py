@@ -20,6 +20,7 @@ name = "{name}"
 title = "{name}"
 groups = ["staff"]
 close_by_hand = true
+codes = "lasting"
 ends = 2090-01-01T00:00:00Z
 {rules}
 
@@ -63,9 +64,13 @@ def write(officer, name, *rules):
 
 def vote(chromium, council, election, number):
     """Vote for Ann, and return the text of the ballot."""
-    e = format_fingerprint(council.office(lambda client: client.get_election(election).sealed))
+    announced = council.office(lambda client: client.get_election(election))
+    e = format_fingerprint(announced.sealed)
     name, code = list(council.codes.items())[number - 1]
-    voter = Visitor(chromium, council.site_urls[0], name=name, code=code, number=str(number), e=e)
+    [entry] = council.office(lambda client: client.list_entries(announced.electorate, names=[name]))
+    voter = Visitor(
+        chromium, council.site_urls[0], name=name, code=code, number=str(entry.number), e=e
+    )
     voter.press("Go to my ballot")
     voter.sees("The election officer holds the key")
     voter.unfold("What you should know")

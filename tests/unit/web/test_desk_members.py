@@ -140,7 +140,8 @@ def test_a_name_that_may_be_a_correction_is_confirmed_during_an_election(
     monkeypatch.setattr(
         "support.fakes.fake_admin_cluster._Threaded.list_elections", lambda *_, **__: [lunch]
     )
-    reworded = look(b"Name\nZoe Young\nYan Xu\n")
+    assert "Is this the same person?" in look(b"Name\nMrs Lee\nMr Ray\n").text
+    reworded = look(b"Name\nZoe Young\nYan Xu\nBob Ray\n")
     assert desk.post("/roll/begin", data=form(reworded, "/roll/begin")).status_code == 422
     assert "Is this the same person?" in look(b"Name\nAnne Lee\nBob Ray\n").text
     plan = look(b"Name\nZoe Lee\nBob Ray\n")
