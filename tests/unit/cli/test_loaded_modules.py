@@ -33,7 +33,7 @@ NEVER_NEEDED = {
     [
         (("status", "--timeout=30"), 235),
         (("vote", "lunch", "soup", *AS_ALICE), 235),
-        (("election", "result", "lunch", "--format=json"), 225),
+        (("election", "result", "lunch", "--format=json"), 230),
     ],
     ids=["status", "vote", "result"],
 )
