@@ -104,8 +104,8 @@ def cast_by_code(client, name, code):
 
 def close_what_delays_the_erasure(client, officer, login):
     """Close `older` and `plain` as the refusals name them, and return their results."""
-    for name, reason in (("older", "voted in older"), ("plain", "can vote in plain")):
-        assert reason in officer.type("roll", "erase", login, "--yes", exit_code=3)
+    for name in ("older", "plain"):
+        assert f"voted in {name}" in officer.type("roll", "erase", login, "--yes", exit_code=3)
         client.close_election(name)
         client.wait_results(name)
     return [client.get_results(name) for name in ("older", "plain")]

@@ -193,9 +193,14 @@ def write_letters(desk: Desk, club: Club, e: str) -> None:
     assert "everybody is reminded" in reminder
     with Client(os.environ["QUORATE_CLUSTER"]) as client:
         assert client.who_has_voted("board") is None
-    with web_app(Profile.load(Path(os.environ["QUORATE_CLUSTER"]))) as site:
-        link = re.search(r"/small-print\S+", reminder)[0]
-        assert "Who opens the ballots" in httpx2.get(site + link, trust_env=False).text
+    link = re.search(r"/small-print\S+", reminder)[0]
+    with (
+        web_app(Profile.load(Path(os.environ["QUORATE_CLUSTER"]))) as site,
+        httpx2.Client(base_url=site, headers={"Origin": site}, trust_env=False) as browser,
+    ):
+        assert "Who opens the ballots" not in browser.get(link).text
+        browser.post("/read", data={"name": "board", "link": link})  # as the page's script does
+        assert "Who opens the ballots" in browser.get(link).text
 
 
 def say_which_page(desk: Desk, club: Club) -> None:
