@@ -4,6 +4,7 @@ import sys
 from collections.abc import Callable, Generator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -44,9 +45,15 @@ def origin_of(broken: str, *, former: bool, impatient: bool) -> Generator[Origin
         return
     with TemporaryDirectory() as scratch:
         program = FormerProgram(Path(scratch) / "former", NEWEST_RELEASE)
-        yield Origin(
-            program.make_cluster, command, lambda file: [*program.prefix, *node_command(file)]
-        )
+        make = partial(_make_former_cluster, program)
+        yield Origin(make, command, lambda file: [*program.prefix, *node_command(file)])
+
+
+def _make_former_cluster(program: FormerProgram, folder: Path, plan: Plan) -> None:
+    """Lay out a release's cluster in which voters create elections, as the workload's do."""
+    program.make_cluster(folder, plan)
+    for settings in folder.glob("nodes/*/node.toml"):
+        settings.write_text(settings.read_text().replace("voters_create = false\n", ""))
 
 
 def _module(name: str, *arguments: str) -> Command:

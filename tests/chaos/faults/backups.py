@@ -9,6 +9,7 @@ from chaos.full_records import Backup
 from chaos.program import Origin
 from chaos.stage import Second, Stage, StageFault
 from quorate_client import AsyncClient
+from quorate_operations.cluster_folder import BACKUP_KEY
 from quorate_operations.recovery.recover import restore
 
 
@@ -26,7 +27,7 @@ async def copy(fault: StageFault) -> None:
         logs=stage.logs / name,
         nodes=len(stage.names),
         rng=fault.rng,
-        origin=Origin(make=partial(restore, file)),
+        origin=Origin(make=partial(restore, file, key=stage.cluster_folder / BACKUP_KEY)),
     )
     await second.__aenter__()
     stage.adopt(Second(name, backup, second))
