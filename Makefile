@@ -43,7 +43,7 @@ CHAOS_RUNS = tests/chaos/test_chaos.py tests/chaos/test_command.py
 PLAYBOOKS = tests/cluster/test_operating.py
 MOVING = tests/cluster/test_moving.py
 ONE_SERVER = tests/cluster/test_one_server.py tests/cluster/test_behind_nat.py tests/cluster/test_name_lookup.py
-THREE_SERVERS = tests/cluster/test_three_servers.py tests/cluster/test_adopting.py
+THREE_SERVERS = tests/cluster/test_three_servers.py tests/cluster/test_adopting.py tests/cluster/test_upgrading_servers.py
 APART = $(addprefix --ignore=,$(CHAOS_RUNS) $(PLAYBOOKS) $(MOVING) $(ONE_SERVER) $(THREE_SERVERS) tests/compose)
 GATE = -m "long and not extended"
 SUITE = -m "long and not mutation"

@@ -218,29 +218,6 @@ def test_a_second_run_changes_and_restarts_nothing(servers: Servers, voters: Vot
     assert servers.processes() == before
 
 
-def test_an_upgrade_restarts_one_server_at_a_time(servers: Servers, voters: Voters) -> None:
-    version, before = servers.raise_version(), servers.processes()
-    build, upgrade = commands("Upgrade the servers").splitlines()
-    assert build == "make deb"
-    servers["n3"].run(
-        "sed -i /quorate_short_idle/d /etc/caddy/Caddyfile"
-    )  # as earlier versions had it
-    with voters.undisturbed():
-        output = servers.type(upgrade)
-    servers["n3"].run("grep quorate_short_idle /etc/caddy/Caddyfile")
-    for node in servers.hosts:
-        servers[node].run("test ! -e /run/quorate-planned")
-        assert servers[node].output("dpkg-query -W -f '${Version}' quorate") == version
-    after = servers.processes()
-    assert {unit for node, unit in before if before[node, unit] == after[node, unit]} == {"caddy"}
-    steps = re.findall(
-        r"TASK \[(?:quorate : )?(Stop|Wait until the nodes) .*\n\w+: \[(n\d)", output
-    )
-    stopped = [node for step, node in steps if step == "Stop"]
-    assert sorted(stopped) == list(servers.hosts)
-    assert steps == [(step, node) for node in stopped for step in ("Stop", "Wait until the nodes")]
-
-
 def test_renewal_restarts_nothing(servers: Servers, voters: Voters) -> None:
     before, ends = servers.processes(), servers.status()
     with voters.undisturbed():

@@ -154,29 +154,6 @@ systemctl start quorate-desk""",
     assert club.votes_for_ann("secret") == 3
 
 
-def test_an_upgrade_needs_no_keys_and_never_mixes_the_desks_versions(club):
-    before = club.version()
-    club.console(
-        f"""cd quorate; echo >>common/quorate_common/__init__.py
-.venv/bin/quorate server upgrade --server you@n2.{SITE}""",
-        club.network.desk,
-    )
-    [after] = {club.version(node) for node in club.hosts}
-    assert after != before
-
-    def outage(node, unit):
-        show = f"systemctl show {unit} -P"
-        return [
-            int(club[node].output(f"{show} Active{it}TimestampMonotonic"))
-            for it in ("Exit", "Enter")
-        ]
-
-    first, second, third = sorted(outage(node, f"quorate-node@{node}") for node in club.hosts)
-    assert first == outage("n3", "quorate-node@n3")
-    assert first[1] < second[0] < second[1] < third[0]
-    assert min(outage(node, "quorate-desk")[1] for node in ("n1", "n2")) > third[1]
-
-
 def test_the_shell_issues_and_revokes_an_officer(club):
     shell = f"quorate server shell --server you@b --recovery-file /{RECOVERY} -c"
     issue = "quorate certificate issue cluster --officer registrar --name Ada"

@@ -6,6 +6,7 @@ import re
 import shutil
 import sys
 from datetime import UTC, datetime, timedelta
+from pathlib import Path
 
 from support.hosts.machines import Network, Place
 from support.hosts.servers import ROOT, SITE, HostedOfficer, Servers, not_copied
@@ -94,9 +95,9 @@ printf 'you ALL=NOPASSWD: ALL\\nDefaults !fqdn, env_keep += "UV_* QUORATE_*"\\n'
         key = (self.network.desk.files / "root/.ssh/id_ed25519").read_text()
         return self.console(f"{begin}\n{command.strip()} <<<'{self.words}'", place, KEY=key)
 
-    def clone(self, place: Place) -> None:
+    def clone(self, place: Place, source: Path = ROOT) -> None:
         """Put a checkout and its wheel into root's home."""
-        shutil.copytree(ROOT, place.files / "root/quorate", ignore=not_copied, symlinks=True)
+        shutil.copytree(source, place.files / "root/quorate", ignore=not_copied, symlinks=True)
         place.run(_FILL_CACHE, internet=True)
 
     def point(self, name: str, *nodes: str) -> None:

@@ -89,7 +89,7 @@ class Servers:
         """Run the commands below a heading of the guides."""
         return self.type(commands(heading))
 
-    def install(self) -> None:
+    def install(self, source: Path = ROOT) -> None:
         """Boot the servers, and run the five commands. The CA sends every challenge to n1."""
         for host in self.hosts.values():
             self.network.add(host)
@@ -98,17 +98,23 @@ class Servers:
         _, _, activate, rest = commands("Install").split("\n", 3)
         assert rest.count("\n", rest.index("\nEND\n") + 1) == 2, "more than five commands"
         assert activate in _BEGIN
-        self.build()
+        self.build(source)
         self.installation = self.type(rest.replace("\nEND\n", f"\n{_MORE_SETTINGS}END\n"))
 
-    def build(self) -> None:
+    def build(self, source: Path = ROOT) -> None:
         """Make the checkout, and run the guide's commands that need the internet."""
-        shutil.copytree(ROOT, self.checkout, ignore=not_copied, symlinks=True)
+        shutil.copytree(source, self.checkout, ignore=not_copied, symlinks=True)
         prepare, build, _ = commands("Install").split("\n", 2)
+        reuse_venv = self._reuse_venv() if source == ROOT else ""  # it runs today's code
         self.network.desk.run(
-            f"cd quorate\n{prepare.removeprefix('sudo ')}\n{self._reuse_venv()}\n{build}",
+            f"cd quorate\n{prepare.removeprefix('sudo ')}\n{reuse_venv}\n{build}",
             internet=True,
         )
+
+    def pull(self) -> None:
+        """Give the checkout of a release today's files, and the tests' environment."""
+        shutil.copytree(ROOT, self.checkout, ignore=not_copied, dirs_exist_ok=True)
+        self.network.desk.run(f"cd quorate\nrm -r .venv dist\n{self._reuse_venv()}")
 
     def _reuse_venv(self) -> str:
         """Return a command that reuses the tests' environment, which `make` would build slowly."""
