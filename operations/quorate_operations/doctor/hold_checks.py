@@ -15,10 +15,10 @@ def check_hold(target: Target, nodes: Mapping[str, NodeStatus]) -> Iterator[Find
     """Report a hold, and what is wrong with it. `nodes` is empty if none answers."""
     holds = reported_holds(nodes.values())
     formats = [node.format for node in nodes.values()]
-    # Stopped nodes and those of the previous version report no hold, but their folders show it.
+    # A stopped node reports no hold, and a running one only after a second. Their folders show it.
     checked = {name for name, node in nodes.items() if node.reads_format >= DataFormat.V9}
     for folder in target.here:
-        if folder.name in checked:
+        if folder.name in holds:
             continue
         checked.add(folder.name)
         if own_hold := read_hold(folder.path):
