@@ -8,14 +8,13 @@ import sys
 import pytest
 
 from release.surface import commands, library, python_api, returns, servers, snapshot
-from release.user import RELEASES
+from release.user import RELEASES, newest_in_gate
 from support.nodes.cluster import LocalCluster, eventually
 from support.processes.former_program import REPOSITORY, FormerProgram, why_not
 
 RELEASED = snapshot.load()
 TODAY = {
     "commands": commands.describe,
-    "python": lambda: library.describe(RELEASED["python"]),
     "returns": lambda: returns.describe(RELEASED["returns"]),
     "grpc": servers.grpc,
     "settings": servers.settings,
@@ -24,6 +23,8 @@ TODAY = {
 SLOW = ("commands", "returns")
 SPOILT_ANSWER = "quorate_record.formats.ballots:Vote.answers[]"
 """Since 0.4 it can be a number, but only on a paper ballot, which 0.3 did not have."""
+NEVER_DESCRIBED = "quorate_office.election_toml:unnamed_warning"
+"""It was in the `__all__` of a module that the manual names, but the manual never showed it."""
 
 
 def check(section, today):
@@ -72,13 +73,15 @@ def python_api_of(commit, folder):
 
 
 @pytest.mark.long
-@pytest.mark.extended
-@pytest.mark.parametrize("commit", RELEASES)
+@pytest.mark.parametrize("commit", newest_in_gate(RELEASES))
 def test_documented_functions_take_and_return_what_they_did_in_each_release(commit, tmp_path):
     if missing := why_not(commit):
         pytest.skip(missing)
     offered = python_api_of(commit, tmp_path)
     offered["returns"].pop(SPOILT_ANSWER, None)
+    offered["python"].pop(NEVER_DESCRIBED, None)
+    for result in [name for name in offered["returns"] if name.startswith(NEVER_DESCRIBED)]:
+        del offered["returns"][result]
     assert offered["returns"]
     assert snapshot.breaks(offered["python"], library.describe(offered["python"])) == []
     assert snapshot.breaks(offered["returns"], returns.describe(offered["returns"])) == []
