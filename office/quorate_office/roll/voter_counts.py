@@ -10,7 +10,7 @@ from quorate_client import Client, LocalError
 from quorate_client.errors import local_error
 from quorate_client.sealed.definition import VoterCounts, replay_roll, weights_in
 from quorate_common import sample_members
-from quorate_office.roll.credentials import CODES_FILE, open_codes
+from quorate_office.roll.credentials import codes_in
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.shares.reading import Scale
 from quorate_office.roll.shares.units import share_settings
@@ -27,7 +27,7 @@ def count_voters(client: Client, folder: Path | None = None) -> VoterCounts:
     """
     if folder is not None:
         with suppress(LocalError):  # a damaged code list is no reason to hold up an election
-            codes = open_codes(folder / CODES_FILE)
+            codes = codes_in(folder)
             if codes.exists:
                 return Directory(client, codes).count_signed()
     return Counter(replay_roll(client.get_roll_log()).values())
