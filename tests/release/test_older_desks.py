@@ -10,6 +10,7 @@ import pytest
 from quorate_client import Client
 from quorate_common.upgrade_hold import HOLD_FILE
 from quorate_office.store.database import Store
+from quorate_office.store.replication import leases
 from quorate_office.store.replication.replica import Amendment
 from quorate_office.store.schema import MIGRATIONS
 from release.held_office import FILES, LOCAL_ERROR, RELEASED_STORE
@@ -91,6 +92,17 @@ def test_another_folder_does_not_migrate_the_office_of_an_older_desk(former):
 
         laptop.run(*RENAME)
         assert "newer version" in former.run(*RENAME, status=LOCAL_ERROR).stderr
+
+
+@pytest.mark.extended
+def test_the_lease_of_an_older_desk_that_has_stopped_is_waited_out(former):
+    today = User(former.folder)
+    with today.cluster():
+        type_in(former, IMPORT, SHARE)
+        with Client(today.folder / "cluster") as client:
+            assert client.put_lease(leases.JOBS, bytes(16), 1000 * leases.JOBS_S)
+        today.run(*RENAME)
+        assert today.store_version() == len(MIGRATIONS)
 
 
 @pytest.mark.extended

@@ -23,7 +23,7 @@ from quorate_office.store.replication import leases
 
 CLOSE_TIMEOUT_S = 5
 LEASE = leases.JOBS
-LEASE_S = 15
+LEASE_S = leases.JOBS_S
 POLL_S = 1.0
 OFFER_EVERY_S = 15
 OFFER_S = 3 * POLL_S

@@ -38,6 +38,8 @@ IN_USE_TIMEOUT_S = 2.0
 DESK_START_S = 1.5
 """A desk of 0.7 keeps the file open only from a second after its start."""
 _POLL_S = 0.05
+_LEASE_POLL_S = 0.5
+_EXPIRY_DELAY_S = 3.0
 _USUAL_CLUSTER_FOLDER = "cluster"
 _OVERRIDE = f"{OPTION} migrates it all the same, but the desk then cannot go back to that version"
 
@@ -65,8 +67,16 @@ def check_office(connection: Connection) -> None:
     if is_migration_forced():
         return
     check_hold(connection.folder)
-    if not connection.is_hosted and leases.is_held_elsewhere(connection, leases.JOBS):
-        raise _older_desk(connection.folder)
+    if connection.is_hosted:
+        return
+    # A desk that was killed, or stopped together with the nodes, keeps its lease until it expires.
+    deadline = time.monotonic() + leases.JOBS_S + _EXPIRY_DELAY_S
+    while leases.is_held_elsewhere(connection, leases.JOBS):
+        if time.monotonic() >= deadline:
+            raise _older_desk(connection.folder)
+        time.sleep(_LEASE_POLL_S)
+        with suppress(QuorateError):  # the nodes may still be starting
+            connection.note_leases(connection.read_head(STATUS_TIMEOUT_S))
 
 
 def check_office_if_older(connection: Connection) -> None:

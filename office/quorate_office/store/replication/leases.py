@@ -29,6 +29,7 @@ from quorate_proto.v1.store_pb2 import StoreLease
 
 JOBS = "jobs"
 """The lease of the desk that runs the jobs."""
+JOBS_S = 15
 _MARK_BYTES = 8
 _SERIAL_BYTES = 8
 _POLL_S = 0.2
