@@ -349,6 +349,7 @@ WITHOUT_A_ROW = {
         "meeting-revoke",
     ],
     "It follows a restore, which has its own mail; see test_restored_elections.py.": ["resume"],
+    "It follows a restore, and mails the members itself; see test_held_results.py.": ["reopen"],
     "It is a step in opening a secret ballot, which the result's page and the booth follow.": [
         "lost",
         "go-on",
