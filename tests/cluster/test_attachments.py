@@ -83,6 +83,7 @@ def test_files_reach_an_absent_node_are_repaired_and_survive_a_restore(
             assert voter.get_attachment(digests[0]) == files[0]
         assert copies[0].read_bytes() == files[0]
         backup = officer.backup(tmp_path / "backup")
-    new = LocalCluster(tmp_path / "new", nodes=1, make=partial(restore, backup.path))
+    make = partial(restore, backup.path, key=cluster.folder / "backup.key")
+    new = LocalCluster(tmp_path / "new", nodes=1, make=make)
     with new, voter_at(new, "n1") as voter:
         assert [voter.get_attachment(each) for each in digests] == files

@@ -269,7 +269,8 @@ def test_a_meetings_invitation_follows_the_member_list(officer, client, server):
     assert client.set_attendance("agm", open_codes(CODES)["Fay"].number)
     officer.type("meeting", "open", "agm")
     assert client.cast_vote(client.get_meeting("agm").current.name, [[0]], by=fay)
-    told = officer.type("roll", "edit", "Fay", "--email", "f@example.org", f"--codes={CODES}")
+    edit = ("roll", "edit", "Fay", "--email", "f@example.org", f"--codes={CODES}")
+    told = officer.type(*edit, exit_code=3)
     assert re.search("still works.*replace the code after the vote", told)
 
 

@@ -127,7 +127,8 @@ def test_deleting_a_vote_keeps_its_tellers_in_the_minutes(hall):
 
 
 def test_a_suspended_proxy_is_not_among_the_lost_ones(hall):
-    Path("plain.toml").write_text('name = "plain"\ngroups = ["members"]\nmax_proxies = 2\n')
+    terms = 'groups = ["members"]\nmax_proxies = 2\nweighted = false\ncodes = "lasting"\n'
+    Path("plain.toml").write_text(f'name = "plain"\n{terms}')
     assert main(["meeting", "create", "plain.toml"]) == 0
     hall.name = "plain"
     for line in ("begin", "check-in Alma Carl", "proxy Dora --to Carl", "proxy Fay --to Carl"):

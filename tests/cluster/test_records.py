@@ -79,7 +79,8 @@ def test_a_node_that_was_away_has_the_same_record_and_so_has_a_restored_cluster(
         assert json.loads(results.result)["questions"] == outcome["questions"]
         check_resuming(cluster, held, whole)
         backup = client.backup(tmp_path / "backup").path
-    with LocalCluster(tmp_path / "new", make=partial(restore, backup)) as new:
+    make = partial(restore, backup, key=cluster.folder / "backup.key")
+    with LocalCluster(tmp_path / "new", make=make) as new:
         assert [fetch(new, held, name) for name in new.names] == [whole] * len(new.names)
 
 

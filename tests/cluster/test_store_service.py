@@ -162,14 +162,17 @@ def test_a_commit_that_is_repeated_after_a_failover_is_applied_once(cluster, cli
     cluster.same_digest()
 
 
-def test_a_restored_cluster_has_the_store_under_a_new_id_without_leases_or_parts(client, tmp_path):
+def test_a_restored_cluster_has_the_store_under_a_new_id_without_leases_or_parts(
+    cluster, client, tmp_path
+):
     first = prepare(client, {BEA: b"kept"}, public_record=b"public", recovery_key=b"key")
     assert client.commit_records(first) == DONE
     assert client.put_lease("mail", ADA, 60_000)
     unfinished = prepare(client, {ADA: bytes(MAX_PART_BYTES)})
     client.backup(backup := tmp_path / "now.backup")
+    make = partial(restore, backup, key=cluster.folder / "backup.key")
     with (
-        LocalCluster(tmp_path / "new", nodes=1, make=partial(restore, backup)) as restored,
+        LocalCluster(tmp_path / "new", nodes=1, make=make) as restored,
         Client(restored.folder) as other,
     ):
         old, new = client.read_records(), other.read_records()

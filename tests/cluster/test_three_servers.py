@@ -200,5 +200,6 @@ def test_the_last_server_goes_on_alone(club, officer):
     officer.way.node = "n3"
     assert signs_in(officer)
     club.vote("plain", 4, at="n3")
+    club["n3"].run(f"{AT_DESK} election restored --done --yes")
     club["n3"].run(f"{AT_DESK} election close plain --yes")
     assert club.votes_for_ann("plain", "n3") == 1 + 2 + 1 + 2 + 1

@@ -20,6 +20,7 @@ sealed = false
 close_by_hand = true
 questions = [{text = "Chair?", choices = ["Ann", "Ben"]}]
 """
+TROUBLE = "(?i)error(?!-on=)|pulling|denied"  # the build echoes apt's --error-on
 SETUP = f"""
 printf '%s\\n' name Ada Bob Cleo Dan Eve > members.csv
 echo '{ELECTION}' > chair.toml
@@ -56,7 +57,7 @@ def test_up_succeeds_and_ballots_through_each_node_outlive_the_leader_and_the_ma
     started = project.compose(*(word for word in up if word not in project.names))
     outputs = (nodes_alone.stdout, nodes_alone.stderr, started.stdout, started.stderr)
     lines = "\n".join(outputs).splitlines()
-    assert [line for line in lines if re.search("(?i)error|pulling|denied", line)] == []
+    assert [line for line in lines if re.search(TROUBLE, line)] == []
     [leader] = re.findall(r"(?m)^\W*(n\d)\b.*\bleader\b", project.compose(*status).stdout)
 
     desk, voter = project.container("desk"), User(project.folder)

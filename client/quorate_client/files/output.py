@@ -37,7 +37,7 @@ class FileKind:
 
 
 # Results, certificates and minutes share a template. They differ in how their bodies begin.
-_PAGE = rb"\s*<!doctype html>\n<html lang=.*?</style>\n</head>\n<body>\s*"
+_PAGE = rb"\s*<!doctype html>\n<html lang=(?>.*?</style>\n</head>\n<body>)\s*+"
 # The first entry of a tar file begins with its name, which zeros pad.
 _ARCHIVE = rb"record\.json\0.{501}"
 

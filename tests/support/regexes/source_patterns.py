@@ -130,6 +130,12 @@ class _Module:
                     names = [parameter.arg for parameter in parameters]
                     if name in names:
                         yield from self._arguments(function, names.index(name))
+                case ast.comprehension(
+                    ast.Name(target), ast.Attribute(ast.Name("self"), field)
+                ) if target == name:
+                    for constant in self._names.values():
+                        if not isinstance(constant, type):
+                            yield from filter(_is_text, getattr(constant, field, ()))
                 case ast.For(target, values) | ast.comprehension(target, values):
                     variables = [ast.unparse(part) for part in getattr(target, "elts", [target])]
                     if name in variables:

@@ -40,6 +40,7 @@ from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import CodeList
 from quorate_office.sealed import announcing
 from quorate_office.sealed.setup_folder import SetupFolder, Step
+from quorate_office.terms import with_usual_access
 from quorate_proto.signing.encoding import to_base64, to_json
 from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse, NodeStatus
 from quorate_proto.v1.election_pb2 import ElectionState
@@ -313,7 +314,7 @@ def test_definition_from_a_file_keeps_every_setting_at_the_desk(
     cluster.attachments = {}
     sealing = STATUTES.replace('title = "Annual meeting"', 'trustees = ["Ada"]')
     file.write_text(sealing.replace("sealed = false", "") + more)
-    stated = read_election_file(file)
+    stated = with_usual_access(read_election_file(file))  # the desk writes the defaults out
     preview = desk.get("/ballot?name=agm.toml").text
     assert "x" * 1500 in preview
     assert desk.get(re.findall(r'src="(/attachments/.*?)"', preview)[0]).status_code == 200
