@@ -140,7 +140,7 @@ def test_a_released_client_lists_an_election_with_paper_and_casts_nothing_for_a_
     (today.folder / "post").mkdir()
     with Client(today.folder / "cluster") as client:
         codes = import_members(client, today.folder / "post", ["Pia"], "post")
-        settings = 'codes = "lasting"\npaper = true'
+        settings = 'codes = "lasting"\naudience = "public"\npaper = true'
         announce(client, today.folder / "post", "postal", settings=settings, group="post")
         (entry,) = client.list_entries(client.get_election("postal").electorate)
         assert client.mark_paper("postal", entry.number).outcome == ActionOutcome.DONE
