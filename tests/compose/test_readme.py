@@ -27,6 +27,7 @@ echo '{ELECTION}' > chair.toml
 quorate roll import members.csv --codes codes.csv
 quorate election draft chair.toml
 quorate election announce chair --yes
+quorate election codes chair --codes codes.csv --output chair.csv
 quorate letters codes.csv --election chair --from Club --contact Ida -o post
 cat post/merge.csv
 """
@@ -63,13 +64,14 @@ def test_up_succeeds_and_ballots_through_each_node_outlive_the_leader_and_the_ma
     desk, voter = project.container("desk"), User(project.folder)
     letters = docker("exec", desk, "sh", "-ec", SETUP)
     assert f"http://127.0.0.1:{project.pages[0]}/" in letters
-    for file in ("codes.csv", "cluster/ca.pem"):
+    for file in ("chair.csv", "cluster/ca.pem"):
         docker("cp", f"{desk}:/home/quorate/{file}", str(project.folder))
+    codes = {row["name"]: row["code"] for row in voter.table("chair.csv")}
 
     def vote(name, choice, nodes, status=0):
         endpoints = ",".join(f"127.0.0.1:{project.ports[node]}" for node in nodes)
         flags = (f"--endpoints={endpoints}", "--ca=ca.pem", "--code-from=-", "--timeout=90")
-        voter.run("vote", "chair", choice, *flags, typed=voter.letter(name)["code"], status=status)
+        voter.run("vote", "chair", choice, *flags, typed=codes[name], status=status)
 
     for name, node in zip(("Ada", "Bob", "Cleo"), project.names, strict=True):
         vote(name, "Ann", [node])
