@@ -78,7 +78,8 @@ def test_each_volume_holds_its_own(project: Project) -> None:
 
     for name in project.names:
         assert listed(f"/nodes/{name}/node") == OWN
-    assert listed("/officers/cluster") == {"backup.pub", "ca.pem", "cluster.toml", "officers"}
+    for_officers = {"backup.pub", "ca.pem", "cluster.toml", "officers", "server.json"}
+    assert listed("/officers/cluster") == for_officers
     assert listed("/web/cluster") == {"ca.pem", "cluster.toml", "web.toml"}
     assert {"backup.key", "ca.key"} <= listed("/vault/cluster")
 
