@@ -176,7 +176,7 @@ def districts(club: Club) -> None:
     members = {name: BY_MAIL[index::3] for index, name in enumerate(names)}
     club.call(lambda client: Union(client, Path()).enroll(members))
     desk, title = club.desk, "Congress 2027"
-    page = desk.open("/draft/new?template=person")
+    page = desk.open("/draft/new?template=person&options=all")
     _fill(page, {"title": title, **CHAIR})
     for index, district in enumerate(names, 1):
         page.check(f"#groups [value={district}]")
