@@ -277,7 +277,9 @@ def test_two_imports_end_as_they_did(replay, case, commit):
     if is_refused(upgraded):
         assert is_refused(now) or any(each.covers(case, commit) for each in AFTER_AN_UPGRADE)
         return
-    assert like != REFUSED or commit == V0_2  # it kept no numbers to recognise somebody by
+    # To recognise somebody by, 0.2 kept no numbers, and 0.3 no accounts.
+    kept_too_little = commit == V0_2 or (commit == V0_3 and case.layout == "user names")
+    assert like != REFUSED or kept_too_little
     allowed = [now, was]
     if like == V0_4:
         allowed.append(replay.outcomes(case, commit, like))

@@ -46,6 +46,11 @@ LISTS = {
         "member number,name,email\n7,Åse Dahl,ase@example.org\n",
     ),
 }
+# The changelog's upgrade step for the lists that today's program asks about.
+ANSWERS = {
+    "a spouse with the same address": ("--new-people",),
+    "a number that passes on": ("--new-people",),
+}
 SHEETS = {
     "names.csv": (SINCE_0_3, "plurality", "Vote\nUma\nVic\nUma\n"),
     "marks.csv": (RELEASES, "approval", "Uma;Vic;Wyn\r\nx;x;\r\n;x;\r\n;x;x\r\n"),
@@ -69,9 +74,9 @@ def roll_after(*imports):
     """Let each user import a list into one new cluster. Return whom each code then logs in."""
     folder, codes = imports[0][0].folder, {}
     with LocalCluster(folder / "cluster", nodes=1) as cluster, Client(cluster.folder) as client:
-        for step, (user, members) in enumerate(imports):
+        for step, (user, members, *answers) in enumerate(imports):
             (folder / "list.csv").write_bytes(members.encode())
-            user.run("roll", "import", "list.csv", "--group=members", "--codes=codes.csv")
+            user.run("roll", "import", "list.csv", "--group=members", "--codes=codes.csv", *answers)
             with (folder / "codes.csv").open(encoding="utf-8-sig") as table:
                 for row in csv.DictReader(table):
                     codes.setdefault(row["code"], (step, row["name"]))
@@ -89,8 +94,9 @@ def test_two_imports_give_the_same_people_a_vote(released, tmp_path, name, commi
     _, first, second = LISTS[name]
     old, new = User(tmp_path, released[commit]), User(tmp_path)
     was = roll_after((old.at("then"), first), (old.at("then"), second))
-    assert roll_after((new.at("now"), first), (new.at("now"), second)) == was
-    assert roll_after((old.at("upgraded"), first), (new.at("upgraded"), second)) == was
+    answered = (second, *ANSWERS.get(name, ()))
+    assert roll_after((new.at("now"), first), (new.at("now"), *answered)) == was
+    assert roll_after((old.at("upgraded"), first), (new.at("upgraded"), *answered)) == was
 
 
 @pytest.mark.cluster
