@@ -222,7 +222,10 @@ class Replay:
                 f"--group={group}",
             )
             # With the upgrade steps, today's program reads a list as the releases did.
-            steps = ("--keep-codes", *LAYOUTS[case.layout].answers) if program == TODAY else ()
+            # Without --migrate-store, it would watch each older folder for a desk, for 1.5 s.
+            steps = ()
+            if program == TODAY:
+                steps = ("--keep-codes", "--migrate-store", *LAYOUTS[case.layout].answers)
             status = self._programs[program].run(folder, "roll", "import", *files, *flags, *steps)
             listed = User(folder).table("codes.csv") if (folder / "codes.csv").exists() else []
             rows = {row["name"]: row for row in listed}
