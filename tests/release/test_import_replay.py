@@ -88,8 +88,12 @@ def _replaces_a_name(case):
     }.get(case.change, False)
 
 
+_UNREAD_NUMBERS = ("French", "Dutch", "owners")
+"""The layouts whose column of numbers has a heading that no release reads."""
+
+
 def _is_doubt(case):
-    has_number = _has(case, "number")
+    has_number = _has(case, "number") and case.layout not in _UNREAD_NUMBERS
     has_account = _has(case, "account")
     has_one_detail = has_number != _has(case, "email")
     return {
