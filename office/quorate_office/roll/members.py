@@ -8,7 +8,7 @@ refuses. Nothing is changed then. `letters` is the released name of the paramete
 import re
 from collections import Counter
 from collections.abc import Generator, Iterable, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from functools import cache, partial
 from typing import NamedTuple, TypedDict, Unpack
 
@@ -428,7 +428,9 @@ def correct_member(
                 forget_exposed(codes, logins)
             raise
         _keep_only(renewals, voter.name)
-        member = get_member(client, codes, voter.name)
+        member = after
+        with suppress(NotFound):  # the edit stands, even if another officer has since removed them
+            member = get_member(client, codes, voter.name)
     moved_between = set() if member.group == before.group else {before.group, member.group}
     return Edited(
         member=member, elections=list(open_elections(client, moved_between)), renewed=renewals
