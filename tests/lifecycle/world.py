@@ -138,6 +138,13 @@ class World(ExitStack):
         """Return the path of a file that the officer keeps about an election."""
         return self.scratch / f"{election.id}.{ending}"
 
+    def passphrase_file(self, election):
+        """Return the file with the passphrase that opens a secret ballot, if it needs one."""
+        of_copy = self.kept_file(election, "copy-words")
+        if election.name in self.lost_keys and of_copy.exists():
+            return of_copy
+        return self.kept_file(election, "words")  # exists if it was announced at the desk
+
     def issue_code(self, person):
         """Note in the model that a person has a new lasting code."""
         if person.code:

@@ -264,7 +264,7 @@ class CommandLine:
         self._run("election", "extend", election.name, f"--end={ends.isoformat()}")
 
     def open_ballots(self, election):
-        words = self.world.kept_file(election, "words")  # exists if it was announced at the desk
+        words = self.world.passphrase_file(election)
         backup = self.world.kept_file(election, "key")
         options = _flag(f"--words-from={words}", words.exists())
         if election.name in self.world.lost_keys:

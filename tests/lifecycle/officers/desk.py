@@ -351,7 +351,7 @@ class Desk(CommandLine):
         self._await_mail([election], "restore")
 
     def open_ballots(self, election):
-        words = self.world.kept_file(election, "words")
+        words = self.world.passphrase_file(election)
         backup = self.world.kept_file(election, "key")
         typed = {"passphrase": words.read_text() if words.exists() else ""}
         self._open("/election", name=election.name)

@@ -201,10 +201,21 @@ def begin_voting(world, choose, election):
     """Note an announced election, back up its key, invite, and let the first members vote."""
     world.club.elections.append(election)
     if election.kind == "secret":
-        backup = world.installation.browser.get("/secret/backup", params={"name": election.name})
-        world.kept_file(election, "key").write_bytes(backup.content)
+        _back_up_key(world, election)
     invite(world, choose, election)
     turn_out(world, choose, election, 0.35)
+
+
+def _back_up_key(world, election):
+    """Save an encrypted copy where the key was made. A command's key has no passphrase itself."""
+    copy = world.kept_file(election, "key")
+    if world.kept_file(election, "words").exists():
+        backup = world.installation.browser.get("/secret/backup", params={"name": election.name})
+        copy.write_bytes(backup.raise_for_status().content)
+        return
+    file = world.installation.folder / f"{election.name}.toml"
+    saved = world.installation.run_json("election", "announce", file, f"--backup={copy}")
+    world.kept_file(election, "copy-words").write_text(saved["passphrase"])
 
 
 def turn_out(world, choose, election, share):
