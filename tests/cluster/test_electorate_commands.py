@@ -2,7 +2,8 @@
 
 import csv
 import shutil
-from contextlib import suppress
+import sqlite3
+from contextlib import closing, suppress
 from datetime import timedelta
 from itertools import count
 from pathlib import Path
@@ -37,6 +38,7 @@ from quorate_office.roll.importing import ImportChoices, MemberList, apply_impor
 from quorate_office.roll.renewal import replace_unused_codes
 from quorate_office.sealed import actions, announcing, setups
 from quorate_office.sealed.setup_folder import SetupFolder
+from quorate_office.store.database import STORE_FILE
 from quorate_record.crypto.trustee_keys import derive_keys
 from quorate_record.meetings import MeetingTerms
 from quorate_record.trustees.files import PublicKeys
@@ -356,6 +358,9 @@ def test_an_announcement_and_a_correction_are_finished_after_a_full_disk(client,
 
     def with_more_and_more_room(step):
         for room in range(0, 1 << 20, 4096):
+            # The limit is a file's size, so earlier attempts' writes would use up the added room.
+            with closing(sqlite3.connect(STORE_FILE)) as store:
+                store.execute("PRAGMA wal_checkpoint(TRUNCATE)")
             with suppress(LocalError), room_for(room):
                 result = step()
                 assert room
