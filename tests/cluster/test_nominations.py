@@ -594,16 +594,16 @@ def test_a_moved_deadline_opens_the_call_again(called):
 
 
 def announce_and_annul(club, name):
-    """Put Ann on the ballot, but not Ben, who accepts afterwards. Then annul the election."""
+    """Put Ann and Ben on the ballot, open the election, and annul it."""
     club.edit_draft(name, {"q1.choices": "Hal Hand\nIda Ink"})
     stand(club, ANN, "Hers", portrait("red"))
-    club.fill()
     stand(club, BEN, "His", portrait("blue"))
+    club.fill()
     club.deliver()
     club.officer.open(f"/draft?name={name}")
     club.officer.press("Open the election", {"sure": "yes"})
     assert "To use its nominations again" in club.officer.open(f"/election?name={name}")
-    club.officer.press("Annul election", {"reason": "Ben is missing.", "sure": "yes"})
+    club.officer.press("Annul election", {"reason": "The end is wrong.", "sure": "yes"})
     club.mail_server.mails.clear()
     club.deliver()
 
