@@ -11,7 +11,7 @@ from quorate_client import ActionOutcome, LocalError
 from quorate_office import terms
 from quorate_office.elections import repeating
 from quorate_office.meetings import changes, file_import
-from quorate_office.sealed import announcing
+from quorate_office.sealed import announcing, setup_folder
 
 
 def _freeze_roll(client, setup, written):
@@ -51,6 +51,10 @@ def older_terms(applies):
     def settle_older_meeting(meeting, *others):
         return meeting if is_older(meeting) else settle_meeting(meeting, *others)
 
+    def settle_older_file(written, frozen):
+        # Only here does a definition that freezes the roll have today's stated weighting.
+        return terms.settle_file(terms._with_stated_weighting(written), frozen)  # noqa: SLF001
+
     def fix_voters(client, setup, written, progress):
         if is_older(written.definition):
             return _freeze_roll(client, setup, written)
@@ -63,6 +67,7 @@ def older_terms(applies):
         (repeating, "inherit", inherit_older),
         (changes, "settle_meeting", settle_older_meeting),
         (file_import, "settle_meeting", settle_older_meeting),
+        (setup_folder, "settle_file", settle_older_file),
         (announcing, "_write_electorate", fix_voters),
     )
     with ExitStack() as stack:
