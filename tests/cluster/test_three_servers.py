@@ -163,11 +163,27 @@ def test_the_shell_issues_and_revokes_an_officer(club):
     assert "revoked" in club.type("! quorate --cluster ../ada roll list")
 
 
+def let_n3_lead(club):
+    """A leader that stops hands over to a node that runs."""
+
+    def leader():
+        nodes = club.nodes().values()
+        leaders = [node["name"] for node in nodes if node.get("role") == "leader"]
+        return leaders[0] if leaders and all(node.get("ready") for node in nodes) else None
+
+    while (former := eventually(leader, "all nodes are ready", PATIENCE_S)) != "n3":
+        other = "n2" if former == "n1" else "n1"
+        club[other].run(f"systemctl stop quorate-node@{other}")
+        club[former].run(f"systemctl restart quorate-node@{former}")
+        club[other].run(f"systemctl start quorate-node@{other}")
+
+
 def test_one_command_shuts_out_all_former_keys(club, officer):
     command = f"{commands('Make a new CA').strip()} --yes --server you@b --without n3"
     assert "the meeting 'AGM' cannot go on" in club.with_recovery(f"! {command}")
     club["n1"].run(f"{AT_DESK} meeting delete agm --yes; cp -r ../cluster /root/stolen")
     former = club.words
+    let_n3_lead(club)
     club.with_recovery(command)
     club["n1"].run(
         "cp /var/lib/quorate-web/ca.pem stolen; ! quorate --cluster stolen --timeout 5 roll list"

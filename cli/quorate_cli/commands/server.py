@@ -500,7 +500,7 @@ def new_ca(
 
     Example: quorate server new-ca --without n3
     """
-    outage = "Voting stops briefly while each remaining node restarts. " if without else ""
+    outage = "Voting stops briefly while the remaining nodes restart. " if without else ""
     confirm(
         f"{outage}"
         "Earlier backups will open only with your present recovery file. If a single server's is"

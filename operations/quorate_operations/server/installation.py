@@ -85,9 +85,10 @@ set -e; umask 077; mkdir -p {HOME}; cd {HOME}
 base64 -d >.new; [ "$(wc -c <.new)" = "$2" ]; sync .new; mv .new "$1"; sync .
 """
 _UNPACK = "base64 -d | quorate deploy unpack /dev/stdin"
-_RESTART = """
-set -e; systemctl restart "quorate-node@$1"; cd "/var/lib/quorate/$1"
-timeout 120 sh -c 'until quorate-node health --config node.toml; do sleep 1; done'
+_AWAIT_READY = """
+set -e; cd "/var/lib/quorate/$1"
+timeout 120 sh -c 'until quorate-node health --config node.toml; do sleep 1; done' && exit
+echo "$1 is not ready after its restart; see journalctl -u quorate-node@$1" >&2; exit 1
 """
 _BACK_UP = """
 cd /var/lib/quorate-backup
@@ -443,13 +444,16 @@ class Installation(ExitStack):
         server = self.hosts[node].server
         return server.run(_RUN_INPUT, "detach", action, node, given=role_script("services"))
 
-    def restart(self, node: str) -> None:
-        """Restart a node, and wait until it is ready. The desks send no alert for that."""
+    def restart(self, *nodes: str) -> None:
+        """Restart nodes, and then wait until they are ready. The desks are told it is planned."""
         desks = [self.hosts[name].server for name in self.desks if name in self.hosts]
         try:
-            for desk in desks:
-                desk.run('umask 022; echo "$1" >"$2"', node, str(planned.FILE))
-            self.hosts[node].server.run(_RESTART, node)
+            for node in nodes:
+                for desk in desks:
+                    desk.run('umask 022; echo "$1" >"$2"', node, str(planned.FILE))
+                self.hosts[node].server.run('systemctl restart "quorate-node@$1"', node)
+            for node in nodes:
+                self.hosts[node].server.run(_AWAIT_READY, node)
         finally:
             for desk in desks:
                 desk.run('rm -f "$1"', str(planned.FILE))

@@ -85,9 +85,12 @@ def replace_ca(servers: Installation, without: Collection[str]) -> list[str]:
     servers.store_keys()
     wait(lambda node: list(node.authorities) == [new_ca], "drop the old CA")
 
-    for node in servers.hosts:  # a certificate's CA is checked only when a connection begins
-        servers.report(f"Restarting {node}, to end connections under the former CA")
-        servers.restart(node)
+    # A certificate's CA is checked only when a connection begins. So a node that is shut out may
+    # lead those that have not restarted, and then none is ready until a majority has.
+    rounds = [list(servers.hosts)] if without else [[node] for node in servers.hosts]
+    for nodes in rounds:
+        servers.report(f"Restarting {', '.join(nodes)}, to end connections under the former CA")
+        servers.restart(*nodes)
     servers.report("Making a backup under the new key")
     since = datetime.now(UTC).replace(microsecond=0)
     for host in servers.hosts.values():
