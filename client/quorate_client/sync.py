@@ -323,10 +323,10 @@ def _in_event_loop() -> bool:
 
 
 def download_record(
-    client: Client, e: bytes, progress: Callable[[int], None] | None = None
+    client: Client, e: bytes, progress: Callable[[int], None] | None = None, *, full: bool = False
 ) -> bytes:
     """Return the unverified record of the sealed election with hash `e`, leaving no file behind."""
     with tempfile.TemporaryDirectory(prefix="quorate-") as folder:
         path = Path(folder) / "fetched.qrecord"
-        client.fetch_record(e, path, progress=progress)
+        client.fetch_record(e, path, full=full, progress=progress)
         return read_record(path)

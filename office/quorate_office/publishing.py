@@ -148,7 +148,7 @@ def write_ballots(
 ) -> bytes:
     """Return the ballots of a question, as ABIF or BLT.
 
-    Those of a sealed election come from its public record, which is audited first. Withdrawn
+    Those of a sealed election come from its full record, which is audited first. Withdrawn
     candidates are struck from the ballots, as in the count. Accepted write-ins become candidates,
     and no spelling is written.
     Raises PermissionDenied where they are not published, and LocalError for scores in BLT and for
@@ -244,7 +244,7 @@ def _answers(
 
 def _audited_record(client: Client, name: str, election_hash: bytes) -> Record:
     """Fetch the record of a counted sealed election. Raises LocalError unless its audit passes."""
-    content = download_record(client, election_hash)
+    content = download_record(client, election_hash, full=True)
     try:
         report, record = audit(archive.read(content), e=election_hash)
     except ValueError as error:
@@ -252,7 +252,7 @@ def _audited_record(client: Client, name: str, election_hash: bytes) -> Record:
     if record is None or not report.is_good:
         raise LocalError(
             f"{name}: the election's record fails its audit, so no ballots were written. To see"
-            " why, use `quorate record fetch` and then `quorate audit`"
+            " why, use `quorate record fetch --full` and then `quorate audit`"
         )
     if record.outcome is None:
         raise LocalError(f"{name}: this node's record does not have the result yet; try again")

@@ -109,10 +109,14 @@ class AuditRequest:
 
 
 def run_audit(request: AuditRequest, progress: Progress | None = None) -> Report:
-    """Return the report on the first record, with the findings from all other files."""
+    """Return the report on the first record, with the findings from all other files.
+
+    A full record comes before a members' copy, since only it can be recounted.
+    """
     reports: dict[str, Report] = {}
     records: dict[str, Record] = {}
-    for name, written in request.records.items():
+    copies = sorted(request.records.items(), key=lambda copy: archive.is_members_copy(copy[1]))
+    for name, written in copies:
         reports[name], record = _audit_archive(name, written, request, progress)
         if record is not None:
             records[name] = record

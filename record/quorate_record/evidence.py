@@ -358,7 +358,7 @@ def _verify_layer(evidence: LayerEvidence, record: Record) -> Verdict:
     ballot_keys = _candidate_ballot_keys(evidence, record)
     if not any(_encrypts_to_input(evidence, definition, key) for key in ballot_keys):
         return Verdict("the ballot does not contain what the evidence claims")
-    if evidence.after in record.lists[layer, weight]:
+    if record.output_has(layer, weight, [evidence.after]):
         return Verdict("the ballot is in the next list, where it belongs")
     return Verdict("a ballot went in and did not come out", (signer,))
 

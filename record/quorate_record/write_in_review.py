@@ -2,7 +2,7 @@
 
 The action lists the accepted spellings, and also the results that follow from them. So the officer
 signs what they saw, and a result can be shown without the ballots, even after their deletion. The
-node that proposes the action, and every audit, computes those results again with `count_review`.
+nodes, and every audit of the full record, compute those results again with `count_review`.
 
 `quorate_counting.write_ins` has the rules of the count.
 """

@@ -124,7 +124,7 @@ def test_secret_set_is_counted_with_one_key_and_each_record_is_audited_alone(uni
     keys = []
     for part in (common, north, south):
         definition = client.get_sealed_election(part).definition
-        record = eventually(lambda: agreed_record(client, definition), "the record")  # noqa: B023
+        record = eventually(lambda: agreed_record(client, definition, full=True), "record")  # noqa: B023
         report, _ = audit(archive.read(record), e=definition.e)
         assert report.findings == []
         [officer] = definition.trustees

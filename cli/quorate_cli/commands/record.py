@@ -31,6 +31,7 @@ from quorate_cli.output.progress import download_progress, electorate_progress
 from quorate_client import ElectionSet, LocalError, NotFound, SealedElection
 from quorate_client.files.io import read_file_or_pipe
 from quorate_client.keys import load_private_keys
+from quorate_client.sealed.files import read_record
 from quorate_client.sync import download_record
 from quorate_proto.signing.encoding import from_base64
 from quorate_record.audit import report as audit_report
@@ -62,6 +63,14 @@ def fetch(  # noqa: PLR0913 - one argument per option
         ),
     ] = None,
     fingerprint: FingerprintOption = None,
+    full: Annotated[
+        bool,
+        typer.Option(
+            "--full",
+            help="Include the opened votes even where a share is rare, for an auditor's recount. "
+            "This needs an officer's certificate.",
+        ),
+    ] = False,
     key: Annotated[
         Path | None,
         file_option(
@@ -76,6 +85,9 @@ def fetch(  # noqa: PLR0913 - one argument per option
     The record is the same on every node, and grows until the election is final. It needs no login,
     unless the election is for members only: then give --read-with or --key.
 
+    Where few voters have the same share, you get the members' copy. It has hashes in place of the
+    opened votes, so it checks a ballot, but allows no recount.
+
     Example: quorate record fetch board
     """
     if key is not None:
@@ -89,16 +101,18 @@ def fetch(  # noqa: PLR0913 - one argument per option
             raise
         if target is not None:
             raise typer.BadParameter("each ballot has its own record; leave out --output") from None
-        _fetch_set(settings, election_set, fingerprint)
+        _fetch_set(settings, election_set, fingerprint, full=full)
         return
     path = target or file_named_after(election.definition, SUFFIX)
-    document, lines = _download(settings, name, election, path)
+    document, lines = _download(settings, name, election, path, full=full)
     lines.append("to audit it, with the fingerprint from a voter's letter:")
     lines.append(f"  {command_line('quorate', 'audit', str(path))} --fingerprint FINGERPRINT")
     console.print_result(document, *lines, as_json=settings.json)
 
 
-def _fetch_set(settings: Settings, election_set: ElectionSet, fingerprint: str | None) -> None:
+def _fetch_set(
+    settings: Settings, election_set: ElectionSet, fingerprint: str | None, *, full: bool
+) -> None:
     """Download each part's record. A voter's letter has the fingerprint that covers them all."""
     terms = election_set.terms
     if fingerprint is not None and not terms.hash.startswith(parse_fingerprint(fingerprint)):
@@ -116,7 +130,7 @@ def _fetch_set(settings: Settings, election_set: ElectionSet, fingerprint: str |
         if path in paths:  # long names are cut
             path = path.with_stem(f"{path.stem}-{number}")
         paths.add(path)
-        document, fetched = _download(settings, part.name, election, path)
+        document, fetched = _download(settings, part.name, election, path, full=full)
         documents.append(document | {"election": part.name})
         audit_words = ("quorate", "audit", str(path), "--fingerprint", part_fingerprint)
         lines += [*fetched, f"  to audit it: {command_line(*audit_words)}"]
@@ -126,12 +140,13 @@ def _fetch_set(settings: Settings, election_set: ElectionSet, fingerprint: str |
 
 
 def _download(
-    settings: Settings, name: str, election: SealedElection, path: Path
+    settings: Settings, name: str, election: SealedElection, path: Path, *, full: bool
 ) -> tuple[dict[str, object], list[str]]:
     """Save a record, and return the report for programs and for people."""
     with download_progress(shown=not settings.json) as progress, settings.client() as client:
-        size = client.fetch_record(election.definition.e, path, progress=progress)
-        agreeing_nodes = client.compare_record(election.definition.e, path)
+        size = client.fetch_record(election.definition.e, path, full=full, progress=progress)
+        agreeing_nodes = client.compare_record(election.definition.e, path, full=full)
+    is_members_copy = archive.is_members_copy(read_record(path))
     is_majority = agreeing_nodes >= election.definition.majority
     document: dict[str, object] = {
         "alike": agreeing_nodes,
@@ -139,12 +154,15 @@ def _download(
         "file": str(path),
         "bytes": size,
         "e": election.fingerprint,
+        "full": not is_members_copy,
         "stage": election.stage.name,
     }
     if note := restore_note(election):
         console.print_note(f"note: {name}: {note}")
     nodes = len(election.definition.nodes)
     lines = [f"fetched: {path} ({size:,} bytes), the same at {agreeing_nodes} of {nodes} nodes"]
+    if is_members_copy:
+        lines.append("This is the members' copy. A recount needs the full record: --full.")
     if not is_majority:
         lines.append("That is not a majority. Trustees must not open this copy; fetch it again.")
     return document, lines
@@ -274,7 +292,8 @@ def audit_record(  # noqa: PLR0913 - one argument per option
     """Check the record of a sealed election. Needs no cluster.
 
     Checks every signature, ballot and vote. The report names who is at fault where a signature
-    proves it, and lists what a record cannot show.
+    proves it, and lists what a record cannot show. A members' copy lacks the votes, so its result
+    is not recounted.
 
     Exits with 0 if this is the election you named and nothing is wrong, otherwise with 1.
 

@@ -32,11 +32,13 @@ from quorate_client.sealed.quorum import (
 )
 from quorate_client.sealed.verify_election import SealedElection
 from quorate_client.tokens import VoterKey
+from quorate_client.transport.routes import Route
 from quorate_client.transport.streams import Items, download, exchange
 from quorate_client.transport.trace import begin_trace
 from quorate_proto.signing.encoding import digest
 from quorate_proto.v1 import record_pb2
 from quorate_proto.v1 import sealed_pb2 as pb
+from quorate_proto.v1.record_pb2 import FetchRecordRequest
 from quorate_proto.v1.record_pb2_grpc import RecordServiceStub
 from quorate_proto.v1.sealed_pb2 import CastSealedBallotResponse
 from quorate_proto.v1.sealed_pb2_grpc import SealedBallotServiceStub
@@ -198,6 +200,7 @@ class SealedVotingApi(RollApi):
         e: bytes,
         file: str | os.PathLike[str],
         *,
+        full: bool = False,
         progress: Callable[[int], None] | None = None,
     ) -> int:
         """Download a sealed election's record to a file. Return its size in bytes.
@@ -209,21 +212,37 @@ class SealedVotingApi(RollApi):
         Args:
             e: the election hash, 32 bytes.
             file: written atomically, with mode 0600. It replaces only another record.
+            full: where a weight is rare, the record is the members' copy, with hashes in place of
+                the opened votes. This asks for the votes, which a recount needs. It then raises
+                PermissionDenied without an officer's certificate.
             progress: called with the number of bytes received.
         """
         self._check_open()
         path = validation.path(file, "file")
         try:
-            return await self._fetch_record(e, path, progress)
+            return await self._fetch_record(e, path, progress, full=full)
         except NotFound:  # it may be for members only
             if not await self._learn_read_token(e):
                 raise
-        return await self._fetch_record(e, path, progress)
+        return await self._fetch_record(e, path, progress, full=full)
+
+    def _record_source(self, *, full: bool) -> tuple[Route, "FetchRecordRequest.Copy.ValueType"]:
+        """Return the route for a copy of a record, and that copy's name in a request."""
+        if full:
+            return self._routes.most_privileged(), FetchRecordRequest.COPY_FULL
+        return self._routes.clients(), FetchRecordRequest.COPY_MEMBERS
 
     async def _fetch_record(
-        self, election_hash: bytes, path: Path, progress: Callable[[int], None] | None
+        self,
+        election_hash: bytes,
+        path: Path,
+        progress: Callable[[int], None] | None,
+        *,
+        full: bool,
     ) -> int:
+        route, copy = self._record_source(full=full)
         with RecordWriter(path, election_hash) as writer:
+            writer.request.copy = copy
             writer.request.read_token = self._read_token(election_hash)
 
             def on_part(part: record_pb2.FetchRecordResponse) -> bool:
@@ -233,7 +252,7 @@ class SealedVotingApi(RollApi):
                 return is_complete
 
             await download(
-                self._routes.clients(),
+                route,
                 lambda channel: RecordServiceStub(channel).FetchRecord,
                 writer.request,
                 on_part,
@@ -243,7 +262,7 @@ class SealedVotingApi(RollApi):
             return writer.finish()
 
     async def compare_record(
-        self, e: bytes, file: str | os.PathLike[str], *, enough: int = 0
+        self, e: bytes, file: str | os.PathLike[str], *, full: bool = False, enough: int = 0
     ) -> int:
         """Return how many nodes have exactly the record in a file.
 
@@ -252,15 +271,21 @@ class SealedVotingApi(RollApi):
         Args:
             e: the election hash, 32 bytes.
             file: written by `fetch_record`.
+            full: as it was given to `fetch_record`.
             enough: if not 0, stop counting at this number, so that a dead node costs no time.
         """
         self._check_open()
         record = read_record(validation.path(file, "file"))
+        route, copy = self._record_source(full=full)
         # Ask for what follows the file's last byte, so that a node sends little but its hash.
-        request = record_pb2.FetchRecordRequest(
-            election=e, offset=len(record), sha256=digest(record), read_token=self._read_token(e)
+        request = FetchRecordRequest(
+            election=e,
+            offset=len(record),
+            sha256=digest(record),
+            read_token=self._read_token(e),
+            copy=copy,
         )
-        return await count_matching_nodes(self._routes.clients(), request, self._timeout_s, enough)
+        return await count_matching_nodes(route, request, self._timeout_s, enough)
 
     async def _send_to_quorum(
         self,
@@ -402,10 +427,11 @@ class SealedRelayApi(SealedVotingApi):
         return responses
 
     async def get_record_digest(self, e: bytes) -> bytes:
-        """Return the hash of a sealed election's record, which changes with every publication.
+        """Return the hash of the members' copy of a record, which changes with every publication.
 
         `e` is the election hash.
         """
         self._check_open()
-        request = record_pb2.FetchRecordRequest(election=e, read_token=self._read_token(e))
-        return await fetch_record_digest(self._routes.clients(), request, self._timeout_s)
+        route, copy = self._record_source(full=False)
+        request = FetchRecordRequest(election=e, read_token=self._read_token(e), copy=copy)
+        return await fetch_record_digest(route, request, self._timeout_s)

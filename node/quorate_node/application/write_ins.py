@@ -3,7 +3,7 @@
 Rule 1: only the registrar gets the spellings, and only with their totals.
 Rule 2: the proposing node counts a review again, since the state machine lacks the sealed ballots
 and must not count large ones. The ballots of a counted election never change, so the check is still
-true when the action is applied.
+true when the action is applied. Every node counts a sealed one again before it signs it as final.
 Rule 3: a sealed election is not confirmed while its result waits for the review.
 """
 

@@ -22,16 +22,18 @@ it signs no outcome until officers let the election continue.
 Rule 5: if it may have lost part of its signed log, it reports `restored` in the audit log.
 Rule 6: after a restore from a backup it signs only an outcome and a final statement, with a key of
 the old cluster, and only once an officer has resumed the election.
+Rule 7: before it signs a confirmation as final, it recounts the review of write-ins, if there is
+one. Readers of a members' copy cannot, and rely on this signature. Without the ballots it waits.
 """
 
 import asyncio
 import logging
 from collections import Counter
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Collection, Iterable, Mapping
 from contextlib import suppress
 from functools import partial
 from time import monotonic
-from typing import NamedTuple, Protocol
+from typing import Any, NamedTuple, Protocol
 
 from quorate_node.sealed.comparison import BallotIds, BoardComparer
 from quorate_node.sealed.receipts import ReceiptSigner
@@ -43,6 +45,7 @@ from quorate_record.formats.ballots import BoardRow
 from quorate_record.formats.definition import Definition, format_fingerprint
 from quorate_record.formats.signed_messages import Head, Signer
 from quorate_record.formats.tally import Opening, has_many_losses
+from quorate_record.write_in_review import Accepted, accepted_in, write_review
 from quorate_replication import ClusterError, Elections, Outcome, Replica
 from quorate_replication.state.ballot_box.sealed import AcceptedBallot, SealedBox
 from quorate_replication.state.collections import SortedView
@@ -138,6 +141,12 @@ class DocumentSource(Protocol):
         """Return the hash of the outcome."""
         ...
 
+    async def review_write_ins(
+        self, election_hash: bytes, accepted: Accepted | None, /
+    ) -> Mapping[str, Any]:
+        """Return the `review` that accepts these spellings, or an `error`."""
+        ...
+
 
 def is_dormant(sealed: SealedBox, lost: Collection[bytes]) -> bool:
     """Return whether there is nothing to attest or report, as is normal during voting.
@@ -186,14 +195,14 @@ class ElectionAttester:
         """Take the next possible step. Raises ClusterError, StoreError and OSError."""
         sealed, is_annulled = await self._replica.read(self._read_state)
         if sealed.restored is not None:
-            await self._advance_restored(sealed)
+            await self._advance_restored(sealed, is_annulled=is_annulled)
             return
 
         await self._report_loss(sealed.terms)
         self.is_dormant = is_dormant(sealed, self._receipts.signed_log.lost)
 
         if sealed.last_actions is not None:  # officers have confirmed or annulled the election
-            await self._attest(sealed, Attest.KIND_FINAL, b"")
+            await self._attest_final(sealed, is_annulled=is_annulled)
             self.is_over = Attest.KIND_FINAL in sealed.attested
             self._receipts.signed_log.release(self._election_hash)
             self._comparer.release(self._election_hash)
@@ -206,7 +215,7 @@ class ElectionAttester:
             if self._is_outcome_due(sealed):
                 await self._attest_outcome(sealed)
 
-    async def _advance_restored(self, sealed: SealedBox) -> None:
+    async def _advance_restored(self, sealed: SealedBox, *, is_annulled: bool) -> None:
         """Take the next step in an election that was restored from a backup (rule 6).
 
         The old nodes have compared the board. The new ones signed no receipts to compare it with.
@@ -216,7 +225,7 @@ class ElectionAttester:
         if self.is_over:
             return
         if sealed.last_actions is not None:
-            await self._attest(sealed, Attest.KIND_FINAL, b"")
+            await self._attest_final(sealed, is_annulled=is_annulled)
         elif self._is_outcome_due(sealed):
             await self._attest_outcome(sealed)
 
@@ -447,6 +456,20 @@ class ElectionAttester:
         if any(has_many_losses(account) for account in accounts):
             return "the last trustee has lost many ballots"
         return ""
+
+    # ------------------------------------------------------------------ the final statement
+
+    async def _attest_final(self, sealed: SealedBox, *, is_annulled: bool) -> None:
+        """Sign the end of the audit log, unless it confirms a wrong review (rule 7)."""
+        if not self._owes(sealed, Attest.KIND_FINAL):
+            return
+        review = await self._replica.read(lambda state: history_of(state, sealed).write_ins)
+        if review and not is_annulled:
+            recount = await self._documents.review_write_ins(sealed.e, accepted_in(review))
+            if recount.get("review") != write_review(review).decode():
+                self._refuse(Attest.KIND_FINAL, "the review of write-ins was counted wrongly")
+                return
+        await self._attest(sealed, Attest.KIND_FINAL, b"")
 
     # ------------------------------------------------------------------ lost signed log
 

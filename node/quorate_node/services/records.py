@@ -10,16 +10,21 @@ node.
 Rule 3: an upload is limited by the size of its input, and verified before it is kept.
 Rule 4: a valid upload needs no read token. If an upload for a hidden election is refused and has no
 read token, the refusal is the same as for an unknown election.
+Rule 5: where the opened votes could identify voters, only an officer gets them. Others get the
+members' copy, and only if they ask for it: an older program would take it for a forgery.
 """
 
 import asyncio
 from collections.abc import AsyncIterator, Callable
 from contextlib import closing, suppress
 
+import grpc
+
 from quorate_node.admission.concurrency import StreamLimiter
 from quorate_node.auth.audience import not_found
+from quorate_node.auth.officers import OPERATOR, REGISTRAR
 from quorate_node.errors import Refusal
-from quorate_node.sealed.record.archive import announcement_of
+from quorate_node.sealed.record.archive import StoredRecord, announcement_of
 from quorate_node.sealed.record.blobs import Blob, StoreError
 from quorate_node.sealed.record.record_store import RecordStore
 from quorate_node.sealed.record.uploads import UNKNOWN, receive_files
@@ -42,6 +47,14 @@ MAX_UPLOADS = 4
 MAX_UPLOADS_PER_CONNECTION = 1
 MAX_DRAINED_MESSAGES = 256
 DRAIN_TIMEOUT_S = 2.0
+_NEEDS_OFFICER = (
+    "the single votes of this election could identify voters by their shares, so only an officer's "
+    "certificate gets them; ask an officer or the operator for the full record"
+)
+_NEEDS_UPGRADE = (
+    "members get this election's record with hashes in place of the votes; upgrade to Quorate 0.8 "
+    "or newer to read it"
+)
 
 
 class RecordService(record_pb2_grpc.RecordServiceServicer):
@@ -107,13 +120,8 @@ class RecordService(record_pb2_grpc.RecordServiceServicer):
         self, request: pb.FetchRecordRequest, context: Context
     ) -> None:
         """Stream the current record, or resume a download of it."""
-        reader = self._officers.reader(context, request.read_token)
         async with self._downloads.slot(context):
-            record = await self._record_store.records.record(
-                request.election, call_timeout(context), reader
-            )
-            if record is None:
-                raise not_found(UNKNOWN)
+            record = await self._permitted_record(request, context)
             # If the record has changed since the client's first part, the download starts over.
             can_resume = request.sha256 == record.sha256 and 0 <= request.offset <= record.size
             offset = request.offset if can_resume else 0
@@ -123,6 +131,29 @@ class RecordService(record_pb2_grpc.RecordServiceServicer):
                 raise StoreError("the record was removed from this node's disk: ask again")
             with closing(file):
                 await _stream_record(context, record, file, offset)
+
+    async def _permitted_record(
+        self, request: pb.FetchRecordRequest, context: Context
+    ) -> StoredRecord:
+        """Return the copy that a request names (rule 5). Raises Refusal."""
+        reader = self._officers.reader(context, request.read_token)
+        if request.copy == request.COPY_FULL:
+            full = self._officers.has_role(context, REGISTRAR, OPERATOR)
+        else:
+            # In lab mode everybody has every role, but nobody gets the votes without asking.
+            full = request.copy == request.COPY_UNSPECIFIED and reader.sees_all
+        record = await self._record_store.records.record(
+            request.election, call_timeout(context), reader, full=full
+        )
+        if record is None:
+            raise not_found(UNKNOWN)
+        if record.has_hashes and request.copy == request.COPY_FULL:
+            raise Refusal(grpc.StatusCode.PERMISSION_DENIED, _NEEDS_OFFICER)
+        if record.has_hashes and request.copy != request.COPY_MEMBERS:
+            raise Refusal(
+                grpc.StatusCode.PERMISSION_DENIED, _NEEDS_UPGRADE, reason="CLIENT_TOO_OLD"
+            )
+        return record
 
     @unary_rpc
     async def PutOpening(
@@ -186,7 +217,9 @@ async def _drain(upload: AsyncIterator[pb.PutOpeningRequest]) -> None:
                     return
 
 
-async def _stream_record(context: Context, record: Blob, file: ReadFile, offset: int) -> None:
+async def _stream_record(
+    context: Context, record: StoredRecord, file: ReadFile, offset: int
+) -> None:
     """Stream a record's file from an offset to its end. Raises Refusal."""
     timeout_message = f"the client read nothing for {WRITE_TIMEOUT_S:.0f} s: resume the download"
     # Only the first part has the size and the hash.

@@ -278,9 +278,9 @@ def _wait_while(
 
 
 def _audited(client: Client, definition: Definition) -> AuditedRecord:
-    """Fetch the record that a majority of the nodes has, and audit it."""
+    """Fetch the full record that a majority of the nodes has, and audit it."""
     wait = _waiter("a majority of the nodes does not have the same record yet")
-    while (record := agreed_record(client, definition)) is None:
+    while (record := agreed_record(client, definition, full=True)) is None:
         wait()
     try:
         return AuditedRecord.read(archive.read(record), definition)

@@ -21,13 +21,16 @@ from quorate_record.trustees.files import LossObjection
 MAX_OPENING_DAYS = 1000
 
 
-def agreed_record(client: Client, definition: Definition) -> bytes | None:
-    """Return the current record, unaudited, if a majority of the nodes has the same."""
+def agreed_record(client: Client, definition: Definition, *, full: bool) -> bytes | None:
+    """Return the current record, unaudited, if a majority of the nodes has the same.
+
+    Without `full` it is the members' copy, which is all that a trustee needs.
+    """
     with tempfile.TemporaryDirectory(prefix="quorate-") as folder:
         path = Path(folder) / f"record{archive.SUFFIX}"
         majority = definition.majority
-        client.fetch_record(definition.e, path)
-        agreeing_nodes = client.compare_record(definition.e, path, enough=majority)
+        client.fetch_record(definition.e, path, full=full)
+        agreeing_nodes = client.compare_record(definition.e, path, full=full, enough=majority)
         return read_record(path) if agreeing_nodes >= majority else None
 
 

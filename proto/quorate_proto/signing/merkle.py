@@ -18,6 +18,17 @@ def root(entries: Iterable[bytes]) -> bytes:
     return tree.root
 
 
+def root_of_leaves(leaves: Iterable[bytes]) -> bytes:
+    """Return the root over the entries with these leaf hashes.
+
+    An inner node can pose as a leaf here, so the caller must also compare the number of leaves.
+    """
+    tree = MerkleTree()
+    for leaf_hash in leaves:
+        tree.append_leaf(leaf_hash)
+    return tree.root
+
+
 class MerkleTree:
     """An append-only Merkle tree. It stores one hash for each bit of its size."""
 
@@ -31,7 +42,11 @@ class MerkleTree:
 
     def append(self, entry: bytes) -> None:
         """Add an entry at the end."""
-        node = sha256(b"\0" + entry).digest()
+        self.append_leaf(sha256(b"\0" + entry).digest())
+
+    def append_leaf(self, leaf_hash: bytes) -> None:
+        """Add an entry at the end, by its leaf hash."""
+        node = leaf_hash
         size = self.count
         # Subtrees of equal size merge, as the carry does when 1 is added to a binary number.
         while size & 1:

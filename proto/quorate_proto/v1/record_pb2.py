@@ -24,7 +24,7 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1dquorate_proto/v1/record.proto\x12\nquorate.v1\"[\n\x18GetSealedElectionRequest\x12\x0e\n\x04name\x18\x01 \x01(\tH\x00\x12\x12\n\x08\x65lection\x18\x02 \x01(\x0cH\x00\x12\x12\n\nread_token\x18\x03 \x01(\x0c\x42\x07\n\x05which\"\x9c\x06\n\x19GetSealedElectionResponse\x12\x12\n\ndefinition\x18\x01 \x01(\x0c\x12\x14\n\x0c\x61nnouncement\x18\x02 \x01(\x0c\x12\x14\n\x0c\x63\x65rtificates\x18\x03 \x01(\x0c\x12&\n\x05stage\x18\x04 \x01(\x0e\x32\x17.quorate.v1.SealedStage\x12\x0f\n\x07\x65nds_us\x18\x05 \x01(\x03\x12\x11\n\twaits_for\x18\x06 \x01(\t\x12\x13\n\x0bmay_open_us\x18\x07 \x01(\x03\x12\x12\n\noverdue_us\x18\x08 \x01(\x03\x12\r\n\x05voted\x18\t \x01(\x03\x12\x0f\n\x07outcome\x18\n \x01(\x0c\x12\x18\n\x10\x61nnulled_because\x18\x0b \x01(\t\x12\x1b\n\x13\x63omplaints_until_us\x18\x0c \x01(\x03\x12\x10\n\x08unopened\x18\r \x01(\x03\x12\x0e\n\x06\x63opies\x18\x0e \x01(\x03\x12\x11\n\tcontested\x18\x0f \x01(\x03\x12G\n\twithdrawn\x18\x10 \x03(\x0b\x32\x34.quorate.v1.GetSealedElectionResponse.WithdrawnEntry\x12\r\n\x05layer\x18\x11 \x01(\r\x12\x12\n\ndeleted_us\x18\x12 \x01(\x03\x12\x18\n\x10withheld_ballots\x18\x13 \x01(\x03\x12\x17\n\x0fwithheld_weight\x18\x14 \x01(\x03\x12@\n\x08restored\x18\x15 \x01(\x0b\x32..quorate.v1.GetSealedElectionResponse.Restored\x1a\x61\n\x0eWithdrawnEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12>\n\x05value\x18\x02 \x01(\x0b\x32/.quorate.v1.GetSealedElectionResponse.Withdrawn:\x02\x38\x01\x1a\x1c\n\tWithdrawn\x12\x0f\n\x07\x63hoices\x18\x01 \x03(\r\x1a\\\n\x08Restored\x12\x0c\n\x04held\x18\x01 \x01(\x08\x12\x11\n\tcan_count\x18\x02 \x01(\x08\x12\x15\n\rregistrar_key\x18\x03 \x01(\x0c\x12\x18\n\x10record_is_behind\x18\x04 \x01(\x08\"Z\n\x12\x46\x65tchRecordRequest\x12\x10\n\x08\x65lection\x18\x01 \x01(\x0c\x12\x0e\n\x06offset\x18\x02 \x01(\x03\x12\x0e\n\x06sha256\x18\x03 \x01(\x0c\x12\x12\n\nread_token\x18\x04 \x01(\x0c\"Q\n\x13\x46\x65tchRecordResponse\x12\x0e\n\x06offset\x18\x01 \x01(\x03\x12\x0c\n\x04size\x18\x02 \x01(\x03\x12\x0e\n\x06sha256\x18\x03 \x01(\x0c\x12\x0c\n\x04\x64\x61ta\x18\x04 \x01(\x0c\"\x8a\x02\n\x11PutOpeningRequest\x12\x34\n\x05\x62\x65gin\x18\x01 \x01(\x0b\x32#.quorate.v1.PutOpeningRequest.BeginH\x00\x12\x32\n\x04\x66ile\x18\x02 \x01(\x0b\x32\".quorate.v1.PutOpeningRequest.FileH\x00\x12\x0e\n\x04\x64\x61ta\x18\x03 \x01(\x0cH\x00\x1a<\n\x05\x42\x65gin\x12\x10\n\x08\x65lection\x18\x01 \x01(\x0c\x12\r\n\x05layer\x18\x02 \x01(\r\x12\x12\n\nread_token\x18\x03 \x01(\x0c\x1a\x35\n\x04\x46ile\x12\x0e\n\x06weight\x18\x01 \x01(\x04\x12\x0f\n\x07is_list\x18\x02 \x01(\x08\x12\x0c\n\x04size\x18\x03 \x01(\x03\x42\x06\n\x04part\"\"\n\x12PutOpeningResponse\x12\x0c\n\x04step\x18\x01 \x01(\x0c\"B\n\x0ePutNoteRequest\x12\x0c\n\x04what\x18\x01 \x01(\t\x12\x0e\n\x06object\x18\x02 \x01(\x0c\x12\x12\n\nread_token\x18\x03 \x01(\x0c\"\x11\n\x0fPutNoteResponse*\x94\x02\n\x0bSealedStage\x12\x1c\n\x18SEALED_STAGE_UNSPECIFIED\x10\x00\x12\x1a\n\x16SEALED_STAGE_ANNOUNCED\x10\x01\x12\x16\n\x12SEALED_STAGE_READY\x10\x02\x12\x15\n\x11SEALED_STAGE_OPEN\x10\x03\x12\x17\n\x13SEALED_STAGE_CLOSED\x10\x04\x12\x18\n\x14SEALED_STAGE_OPENING\x10\x05\x12\x18\n\x14SEALED_STAGE_COUNTED\x10\x06\x12\x1c\n\x18SEALED_STAGE_PROVISIONAL\x10\x07\x12\x16\n\x12SEALED_STAGE_FINAL\x10\x08\x12\x19\n\x15SEALED_STAGE_ANNULLED\x10\t2\xd6\x02\n\rRecordService\x12`\n\x11GetSealedElection\x12$.quorate.v1.GetSealedElectionRequest\x1a%.quorate.v1.GetSealedElectionResponse\x12P\n\x0b\x46\x65tchRecord\x12\x1e.quorate.v1.FetchRecordRequest\x1a\x1f.quorate.v1.FetchRecordResponse0\x01\x12M\n\nPutOpening\x12\x1d.quorate.v1.PutOpeningRequest\x1a\x1e.quorate.v1.PutOpeningResponse(\x01\x12\x42\n\x07PutNote\x12\x1a.quorate.v1.PutNoteRequest\x1a\x1b.quorate.v1.PutNoteResponseB\x16Z\x14quorate/v1;quoratev1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1dquorate_proto/v1/record.proto\x12\nquorate.v1\"[\n\x18GetSealedElectionRequest\x12\x0e\n\x04name\x18\x01 \x01(\tH\x00\x12\x12\n\x08\x65lection\x18\x02 \x01(\x0cH\x00\x12\x12\n\nread_token\x18\x03 \x01(\x0c\x42\x07\n\x05which\"\x9c\x06\n\x19GetSealedElectionResponse\x12\x12\n\ndefinition\x18\x01 \x01(\x0c\x12\x14\n\x0c\x61nnouncement\x18\x02 \x01(\x0c\x12\x14\n\x0c\x63\x65rtificates\x18\x03 \x01(\x0c\x12&\n\x05stage\x18\x04 \x01(\x0e\x32\x17.quorate.v1.SealedStage\x12\x0f\n\x07\x65nds_us\x18\x05 \x01(\x03\x12\x11\n\twaits_for\x18\x06 \x01(\t\x12\x13\n\x0bmay_open_us\x18\x07 \x01(\x03\x12\x12\n\noverdue_us\x18\x08 \x01(\x03\x12\r\n\x05voted\x18\t \x01(\x03\x12\x0f\n\x07outcome\x18\n \x01(\x0c\x12\x18\n\x10\x61nnulled_because\x18\x0b \x01(\t\x12\x1b\n\x13\x63omplaints_until_us\x18\x0c \x01(\x03\x12\x10\n\x08unopened\x18\r \x01(\x03\x12\x0e\n\x06\x63opies\x18\x0e \x01(\x03\x12\x11\n\tcontested\x18\x0f \x01(\x03\x12G\n\twithdrawn\x18\x10 \x03(\x0b\x32\x34.quorate.v1.GetSealedElectionResponse.WithdrawnEntry\x12\r\n\x05layer\x18\x11 \x01(\r\x12\x12\n\ndeleted_us\x18\x12 \x01(\x03\x12\x18\n\x10withheld_ballots\x18\x13 \x01(\x03\x12\x17\n\x0fwithheld_weight\x18\x14 \x01(\x03\x12@\n\x08restored\x18\x15 \x01(\x0b\x32..quorate.v1.GetSealedElectionResponse.Restored\x1a\x61\n\x0eWithdrawnEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12>\n\x05value\x18\x02 \x01(\x0b\x32/.quorate.v1.GetSealedElectionResponse.Withdrawn:\x02\x38\x01\x1a\x1c\n\tWithdrawn\x12\x0f\n\x07\x63hoices\x18\x01 \x03(\r\x1a\\\n\x08Restored\x12\x0c\n\x04held\x18\x01 \x01(\x08\x12\x11\n\tcan_count\x18\x02 \x01(\x08\x12\x15\n\rregistrar_key\x18\x03 \x01(\x0c\x12\x18\n\x10record_is_behind\x18\x04 \x01(\x08\"\xcc\x01\n\x12\x46\x65tchRecordRequest\x12\x10\n\x08\x65lection\x18\x01 \x01(\x0c\x12\x0e\n\x06offset\x18\x02 \x01(\x03\x12\x0e\n\x06sha256\x18\x03 \x01(\x0c\x12\x12\n\nread_token\x18\x04 \x01(\x0c\x12\x31\n\x04\x63opy\x18\x05 \x01(\x0e\x32#.quorate.v1.FetchRecordRequest.Copy\"=\n\x04\x43opy\x12\x14\n\x10\x43OPY_UNSPECIFIED\x10\x00\x12\x10\n\x0c\x43OPY_MEMBERS\x10\x01\x12\r\n\tCOPY_FULL\x10\x02\"Q\n\x13\x46\x65tchRecordResponse\x12\x0e\n\x06offset\x18\x01 \x01(\x03\x12\x0c\n\x04size\x18\x02 \x01(\x03\x12\x0e\n\x06sha256\x18\x03 \x01(\x0c\x12\x0c\n\x04\x64\x61ta\x18\x04 \x01(\x0c\"\x8a\x02\n\x11PutOpeningRequest\x12\x34\n\x05\x62\x65gin\x18\x01 \x01(\x0b\x32#.quorate.v1.PutOpeningRequest.BeginH\x00\x12\x32\n\x04\x66ile\x18\x02 \x01(\x0b\x32\".quorate.v1.PutOpeningRequest.FileH\x00\x12\x0e\n\x04\x64\x61ta\x18\x03 \x01(\x0cH\x00\x1a<\n\x05\x42\x65gin\x12\x10\n\x08\x65lection\x18\x01 \x01(\x0c\x12\r\n\x05layer\x18\x02 \x01(\r\x12\x12\n\nread_token\x18\x03 \x01(\x0c\x1a\x35\n\x04\x46ile\x12\x0e\n\x06weight\x18\x01 \x01(\x04\x12\x0f\n\x07is_list\x18\x02 \x01(\x08\x12\x0c\n\x04size\x18\x03 \x01(\x03\x42\x06\n\x04part\"\"\n\x12PutOpeningResponse\x12\x0c\n\x04step\x18\x01 \x01(\x0c\"B\n\x0ePutNoteRequest\x12\x0c\n\x04what\x18\x01 \x01(\t\x12\x0e\n\x06object\x18\x02 \x01(\x0c\x12\x12\n\nread_token\x18\x03 \x01(\x0c\"\x11\n\x0fPutNoteResponse*\x94\x02\n\x0bSealedStage\x12\x1c\n\x18SEALED_STAGE_UNSPECIFIED\x10\x00\x12\x1a\n\x16SEALED_STAGE_ANNOUNCED\x10\x01\x12\x16\n\x12SEALED_STAGE_READY\x10\x02\x12\x15\n\x11SEALED_STAGE_OPEN\x10\x03\x12\x17\n\x13SEALED_STAGE_CLOSED\x10\x04\x12\x18\n\x14SEALED_STAGE_OPENING\x10\x05\x12\x18\n\x14SEALED_STAGE_COUNTED\x10\x06\x12\x1c\n\x18SEALED_STAGE_PROVISIONAL\x10\x07\x12\x16\n\x12SEALED_STAGE_FINAL\x10\x08\x12\x19\n\x15SEALED_STAGE_ANNULLED\x10\t2\xd6\x02\n\rRecordService\x12`\n\x11GetSealedElection\x12$.quorate.v1.GetSealedElectionRequest\x1a%.quorate.v1.GetSealedElectionResponse\x12P\n\x0b\x46\x65tchRecord\x12\x1e.quorate.v1.FetchRecordRequest\x1a\x1f.quorate.v1.FetchRecordResponse0\x01\x12M\n\nPutOpening\x12\x1d.quorate.v1.PutOpeningRequest\x1a\x1e.quorate.v1.PutOpeningResponse(\x01\x12\x42\n\x07PutNote\x12\x1a.quorate.v1.PutNoteRequest\x1a\x1b.quorate.v1.PutNoteResponseB\x16Z\x14quorate/v1;quoratev1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -34,8 +34,8 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['DESCRIPTOR']._serialized_options = b'Z\024quorate/v1;quoratev1'
   _globals['_GETSEALEDELECTIONRESPONSE_WITHDRAWNENTRY']._loaded_options = None
   _globals['_GETSEALEDELECTIONRESPONSE_WITHDRAWNENTRY']._serialized_options = b'8\001'
-  _globals['_SEALEDSTAGE']._serialized_start=1505
-  _globals['_SEALEDSTAGE']._serialized_end=1781
+  _globals['_SEALEDSTAGE']._serialized_start=1620
+  _globals['_SEALEDSTAGE']._serialized_end=1896
   _globals['_GETSEALEDELECTIONREQUEST']._serialized_start=45
   _globals['_GETSEALEDELECTIONREQUEST']._serialized_end=136
   _globals['_GETSEALEDELECTIONRESPONSE']._serialized_start=139
@@ -46,22 +46,24 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_GETSEALEDELECTIONRESPONSE_WITHDRAWN']._serialized_end=841
   _globals['_GETSEALEDELECTIONRESPONSE_RESTORED']._serialized_start=843
   _globals['_GETSEALEDELECTIONRESPONSE_RESTORED']._serialized_end=935
-  _globals['_FETCHRECORDREQUEST']._serialized_start=937
-  _globals['_FETCHRECORDREQUEST']._serialized_end=1027
-  _globals['_FETCHRECORDRESPONSE']._serialized_start=1029
-  _globals['_FETCHRECORDRESPONSE']._serialized_end=1110
-  _globals['_PUTOPENINGREQUEST']._serialized_start=1113
-  _globals['_PUTOPENINGREQUEST']._serialized_end=1379
-  _globals['_PUTOPENINGREQUEST_BEGIN']._serialized_start=1256
-  _globals['_PUTOPENINGREQUEST_BEGIN']._serialized_end=1316
-  _globals['_PUTOPENINGREQUEST_FILE']._serialized_start=1318
-  _globals['_PUTOPENINGREQUEST_FILE']._serialized_end=1371
-  _globals['_PUTOPENINGRESPONSE']._serialized_start=1381
-  _globals['_PUTOPENINGRESPONSE']._serialized_end=1415
-  _globals['_PUTNOTEREQUEST']._serialized_start=1417
-  _globals['_PUTNOTEREQUEST']._serialized_end=1483
-  _globals['_PUTNOTERESPONSE']._serialized_start=1485
-  _globals['_PUTNOTERESPONSE']._serialized_end=1502
-  _globals['_RECORDSERVICE']._serialized_start=1784
-  _globals['_RECORDSERVICE']._serialized_end=2126
+  _globals['_FETCHRECORDREQUEST']._serialized_start=938
+  _globals['_FETCHRECORDREQUEST']._serialized_end=1142
+  _globals['_FETCHRECORDREQUEST_COPY']._serialized_start=1081
+  _globals['_FETCHRECORDREQUEST_COPY']._serialized_end=1142
+  _globals['_FETCHRECORDRESPONSE']._serialized_start=1144
+  _globals['_FETCHRECORDRESPONSE']._serialized_end=1225
+  _globals['_PUTOPENINGREQUEST']._serialized_start=1228
+  _globals['_PUTOPENINGREQUEST']._serialized_end=1494
+  _globals['_PUTOPENINGREQUEST_BEGIN']._serialized_start=1371
+  _globals['_PUTOPENINGREQUEST_BEGIN']._serialized_end=1431
+  _globals['_PUTOPENINGREQUEST_FILE']._serialized_start=1433
+  _globals['_PUTOPENINGREQUEST_FILE']._serialized_end=1486
+  _globals['_PUTOPENINGRESPONSE']._serialized_start=1496
+  _globals['_PUTOPENINGRESPONSE']._serialized_end=1530
+  _globals['_PUTNOTEREQUEST']._serialized_start=1532
+  _globals['_PUTNOTEREQUEST']._serialized_end=1598
+  _globals['_PUTNOTERESPONSE']._serialized_start=1600
+  _globals['_PUTNOTERESPONSE']._serialized_end=1617
+  _globals['_RECORDSERVICE']._serialized_start=1899
+  _globals['_RECORDSERVICE']._serialized_end=2241
 # @@protoc_insertion_point(module_scope)

@@ -271,10 +271,30 @@ Global___GetSealedElectionResponse: _TypeAlias = GetSealedElectionResponse  # no
 class FetchRecordRequest(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
+    class _Copy:
+        ValueType = _typing.NewType("ValueType", _builtins.int)
+        V: _TypeAlias = ValueType  # noqa: Y015
+
+    class _CopyEnumTypeWrapper(_enum_type_wrapper._EnumTypeWrapper[FetchRecordRequest._Copy.ValueType], _builtins.type):
+        DESCRIPTOR: _descriptor.EnumDescriptor
+        COPY_UNSPECIFIED: FetchRecordRequest._Copy.ValueType  # 0
+        """the full record"""
+        COPY_MEMBERS: FetchRecordRequest._Copy.ValueType  # 1
+        """with hashes in place of the opened votes"""
+        COPY_FULL: FetchRecordRequest._Copy.ValueType  # 2
+
+    class Copy(_Copy, metaclass=_CopyEnumTypeWrapper): ...
+    COPY_UNSPECIFIED: FetchRecordRequest.Copy.ValueType  # 0
+    """the full record"""
+    COPY_MEMBERS: FetchRecordRequest.Copy.ValueType  # 1
+    """with hashes in place of the opened votes"""
+    COPY_FULL: FetchRecordRequest.Copy.ValueType  # 2
+
     ELECTION_FIELD_NUMBER: _builtins.int
     OFFSET_FIELD_NUMBER: _builtins.int
     SHA256_FIELD_NUMBER: _builtins.int
     READ_TOKEN_FIELD_NUMBER: _builtins.int
+    COPY_FIELD_NUMBER: _builtins.int
     election: _builtins.bytes
     """E"""
     offset: _builtins.int
@@ -283,6 +303,11 @@ class FetchRecordRequest(_message.Message):
     """of the whole file; if it has changed, the response restarts at offset 0"""
     read_token: _builtins.bytes
     """see AuthService.GetReadToken"""
+    copy: Global___FetchRecordRequest.Copy.ValueType
+    """The copies differ once the ballots are opened, if there are several weights and an opened one has fewer than 10
+    ballots. Before data format 10 they never differ. Where they do, COPY_FULL and COPY_UNSPECIFIED give
+    PERMISSION_DENIED to anybody but an officer, the latter with the reason CLIENT_TOO_OLD.
+    """
     def __init__(
         self,
         *,
@@ -290,10 +315,11 @@ class FetchRecordRequest(_message.Message):
         offset: _builtins.int = ...,
         sha256: _builtins.bytes = ...,
         read_token: _builtins.bytes = ...,
+        copy: Global___FetchRecordRequest.Copy.ValueType = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["election", b"election", "offset", b"offset", "read_token", b"read_token", "sha256", b"sha256"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["copy", b"copy", "election", b"election", "offset", b"offset", "read_token", b"read_token", "sha256", b"sha256"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -70,6 +70,7 @@ class RecordServiceServicer:
     def FetchRecord(self, request, context):
         """Streams the whole record as one file (.qrecord), identical on every node, or NOT_FOUND. An interrupted download
         can resume at any node with `offset` and `sha256`. NOT_FOUND has the reason ELECTION_DELETED if it was deleted.
+        Where the members' copy differs from the full record, the full one needs an officer's certificate.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -38,6 +38,7 @@ class RecordServiceStub:
     FetchRecord: _grpc.UnaryStreamMultiCallable[_record_pb2.FetchRecordRequest, _record_pb2.FetchRecordResponse]
     """Streams the whole record as one file (.qrecord), identical on every node, or NOT_FOUND. An interrupted download
     can resume at any node with `offset` and `sha256`. NOT_FOUND has the reason ELECTION_DELETED if it was deleted.
+    Where the members' copy differs from the full record, the full one needs an officer's certificate.
     """
     PutOpening: _grpc.StreamUnaryMultiCallable[_record_pb2.PutOpeningRequest, _record_pb2.PutOpeningResponse]
     """Uploads a trustee's lists and accounts for one layer. Anybody may upload them. The node answers once a majority
@@ -56,6 +57,7 @@ class RecordServiceAsyncStub(RecordServiceStub):
     FetchRecord: _aio.UnaryStreamMultiCallable[_record_pb2.FetchRecordRequest, _record_pb2.FetchRecordResponse]  # type: ignore[assignment]
     """Streams the whole record as one file (.qrecord), identical on every node, or NOT_FOUND. An interrupted download
     can resume at any node with `offset` and `sha256`. NOT_FOUND has the reason ELECTION_DELETED if it was deleted.
+    Where the members' copy differs from the full record, the full one needs an officer's certificate.
     """
     PutOpening: _aio.StreamUnaryMultiCallable[_record_pb2.PutOpeningRequest, _record_pb2.PutOpeningResponse]  # type: ignore[assignment]
     """Uploads a trustee's lists and accounts for one layer. Anybody may upload them. The node answers once a majority
@@ -83,6 +85,7 @@ class RecordServiceServicer(metaclass=_abc_1.ABCMeta):
     ) -> _typing.Union[_abc.Iterator[_record_pb2.FetchRecordResponse], _abc.AsyncIterator[_record_pb2.FetchRecordResponse]]:
         """Streams the whole record as one file (.qrecord), identical on every node, or NOT_FOUND. An interrupted download
         can resume at any node with `offset` and `sha256`. NOT_FOUND has the reason ELECTION_DELETED if it was deleted.
+        Where the members' copy differs from the full record, the full one needs an officer's certificate.
         """
 
     @_abc_1.abstractmethod

@@ -69,7 +69,8 @@ def audit_layers(record: Record, report: Report) -> None:
                 name, "is for ballots that must stay sealed, or do not exist", at_fault
             )
         elif not record.has_intact_list(layer, weight):
-            report.add_finding(archive.list_name(layer, weight), "is not the list that was signed")
+            name_of = archive.hashes_name if (layer, weight) in record.leaves else archive.list_name
+            report.add_finding(name_of(layer, weight), "is not the list that was signed")
         else:
             for problem in _opening_problems(record, opening):
                 report.add_finding(name, problem, [signer])
@@ -205,7 +206,7 @@ def _opening_problems(record: Record, opening: Opening) -> Iterator[str]:
     inputs = record.layer_input(opening.layer, opening.weight)
     if inputs is None:
         return  # the input list is missing or altered, so nothing can be checked
-    outputs = record.lists[opening.layer, opening.weight]
+    output_count, is_ordered = _measure_output(record, opening)
 
     if opening.layer == 1:
         input_root = merkle.root(inputs)
@@ -213,10 +214,10 @@ def _opening_problems(record: Record, opening: Opening) -> Iterator[str]:
         input_root = record.openings[opening.layer - 1, opening.weight].after
     if opening.before != input_root:
         yield "took different ballots than the previous list has"
-    if not is_ascending(outputs):
+    if not is_ordered:
         yield "gave a list that is not in ascending order"
 
-    if opening.taken != len(inputs) or opening.kept != len(outputs):
+    if opening.taken != len(inputs) or opening.kept != output_count:
         yield "miscounted the input or the output"
     if opening.taken != opening.kept + len(opening.unopened) + opening.surplus:
         yield "accounted for more or fewer ballots than the input has"
@@ -224,12 +225,22 @@ def _opening_problems(record: Record, opening: Opening) -> Iterator[str]:
         yield "counted the copies wrongly"
 
     duplicates = [copies.entry for copies in opening.copies]
-    if not is_ascending(duplicates) or not set(duplicates) <= set(outputs):
+    are_in_output = record.output_has(opening.layer, opening.weight, duplicates)
+    if not is_ascending(duplicates) or not are_in_output:
         yield "names copies that are not in the output"
     # The board may have equal ballots, so the unopened ones may repeat, as often as the input does.
     is_sorted = all(left <= right for left, right in pairwise(opening.unopened))
     if not is_sorted or not Counter(opening.unopened) <= Counter(inputs):
         yield "names ballots as unopened that are not in the input"
+
+
+def _measure_output(record: Record, opening: Opening) -> tuple[int, bool]:
+    """Return the number of ballots in a trustee's output, and whether they may be ascending."""
+    leaves = record.leaves.get((opening.layer, opening.weight))
+    if leaves is not None:
+        return len(leaves), len(set(leaves)) == len(leaves)  # hashes show repeats, but no order
+    entries = record.lists[opening.layer, opening.weight]
+    return len(entries), is_ascending(entries)
 
 
 def _has_valid_helpers(record: Record, opening: Opening, loss: KeyLoss) -> bool:

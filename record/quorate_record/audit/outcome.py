@@ -3,6 +3,8 @@
 The *outcome* is the count that the nodes have published. The audit counts the last trustee's lists
 again, and must get the same bytes. The *final action* confirms or annuls the election. *Doubts* are
 ballots that the count lacks or may have wrongly; the report says if they could change a result.
+
+A members' copy has no votes to count. Its results are those that the nodes have signed.
 """
 
 from collections import Counter
@@ -16,12 +18,19 @@ from quorate_counting.publishing.corrections import describe_effect
 from quorate_counting.publishing.verdict import brief_verdict, outcome_json
 from quorate_counting.questions import YES
 from quorate_counting.write_ins import with_new_names
+from quorate_proto.signing import merkle
 from quorate_record.audit.actions import SECOND_US, ElectionHistory
 from quorate_record.audit.blame import Coverage
 from quorate_record.audit.reader import Record
 from quorate_record.audit.report import Report, format_utc
-from quorate_record.audit.write_ins import apply_review, count_formatter, describe_write_ins
+from quorate_record.audit.write_ins import (
+    apply_review,
+    count_formatter,
+    describe_write_ins,
+    take_review,
+)
 from quorate_record.formats import archive, ballots, tally
+from quorate_record.formats.definition import RULES_VERSION, Definition
 from quorate_record.formats.signed_messages import Head
 from quorate_record.formats.tally import Outcome
 
@@ -52,7 +61,10 @@ def audit_outcome(
         )
         return
 
-    _recount(record, outcome, steps[-1], history, coverage, report)
+    if record.is_members_copy:
+        _take_outcome(record, outcome, history, coverage, report)
+    else:
+        _recount(record, outcome, steps[-1], history, coverage, report)
     if history.outcome and history.outcome != outcome.hash:
         report.add_finding(archive.ACTIONS, "the officers' action names a different outcome")
     attestation = record.outcome_signed
@@ -241,6 +253,7 @@ def _recount(  # noqa: PLR0913, PLR0917 - a record, and what the audit knows of 
                 record.definition, opened.count_inputs, results, history.write_ins, report
             )
         _report_results(record, history, results, report)
+        report.is_recounted = True
         vote_count = sum(map(len, lists.values()))
         report.add_check("votes", vote_count, "counted again, with the same outcome")
         for note in _outcome_notes(record, outcome):
@@ -251,6 +264,61 @@ def _recount(  # noqa: PLR0913, PLR0917 - a record, and what the audit knows of 
         differences = ", ".join(differing_fields) or "its encoding is not canonical"
         at_fault = coverage.outcome if are_lists_intact else ()
         report.add_finding(archive.OUTCOME, f"was counted wrongly: {differences}", at_fault)
+
+
+def _take_outcome(
+    record: Record, outcome: Outcome, history: ElectionHistory, coverage: Coverage, report: Report
+) -> None:
+    """Report the results of a members' copy, if the nodes have signed them and the rest agrees."""
+    if not coverage.outcome:  # anybody could have written these totals
+        report.add_finding(
+            archive.OUTCOME, "is not signed for this copy by a majority of the nodes"
+        )
+        return
+    if differences := _differences_without_votes(record, outcome):
+        what = f"was counted wrongly: {', '.join(differences)}"
+        are_leaves_intact = all(record.has_intact_list(*key) for key in record.openings)
+        report.add_finding(archive.OUTCOME, what, coverage.outcome if are_leaves_intact else ())
+        return
+
+    results = list(_apply_casting_votes(record, outcome, history, report))
+    if history.write_ins:
+        results = take_review(record.definition, results, history.write_ins, report)
+        # Each node recounts the review before it signs a confirmation, but not an annulment.
+        is_confirmed = history.final_action is not None and history.final_action.what == "confirm"
+        report.is_unsigned = not (is_confirmed and coverage.final)
+    _report_results(record, history, results, report)
+    vote_count = sum(map(len, record.leaves.values()))
+    report.add_check("votes", vote_count, "not recounted, since this copy has only their hashes")
+    for note in _outcome_notes(record, outcome):
+        report.add_note(note)
+
+
+def _differences_without_votes(record: Record, outcome: Outcome) -> list[str]:
+    """Return the fields of an outcome that are wrong, as far as that shows without the votes."""
+    definition = record.definition
+    has_rules = definition.version >= RULES_VERSION
+    leaves = {leaf for hashes in record.leaves.values() for leaf in hashes}
+    is_right_by_field = {
+        "electorate": outcome.electorate == (record.electorate() if has_rules else None),
+        "invalid": all(
+            merkle.leaf(entry) in leaves and isinstance(ballots.read_vote(definition, entry), str)
+            for entry in outcome.invalid
+        ),
+        "questions": _has_readable_results(definition, outcome),
+        "voted": outcome.voted == (record.voted() if has_rules else None),
+        "withheld": list(outcome.withheld) == record.withheld(),
+        "its encoding is not canonical": outcome.written == record.files[archive.OUTCOME],
+    }
+    return [name for name, is_right in is_right_by_field.items() if not is_right]
+
+
+def _has_readable_results(definition: Definition, outcome: Outcome) -> bool:
+    try:
+        tally.results(definition, outcome)
+    except ValueError:
+        return False
+    return True
 
 
 def _apply_casting_votes(

@@ -5,7 +5,7 @@ election. A part is *intact* if this copy has the Merkle root that was stated fo
 cached, because the audit often compares them.
 """
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property, partial
@@ -21,10 +21,10 @@ from quorate_record.audit.actions import read_mark
 from quorate_record.audit.officers import Officers
 from quorate_record.audit.report import Report
 from quorate_record.audit.roll import RollEntry
-from quorate_record.formats import archive, audit_log
+from quorate_record.formats import archive, audit_log, members_copy
 from quorate_record.formats.audit_log import Action
 from quorate_record.formats.ballots import Board, BoardRow
-from quorate_record.formats.definition import Definition
+from quorate_record.formats.definition import HASH_BYTES, Definition
 from quorate_record.formats.setup import Announcement
 from quorate_record.formats.signed_messages import Head
 from quorate_record.formats.tally import Attestation, Opening, Outcome, split_entries
@@ -46,6 +46,7 @@ class Record:
         ballots: the head computed from this copy's board rows.
         openings: the trustees' accounts, by layer and weight.
         lists: the trustees' output lists, by layer and weight.
+        leaves: the hashes that a members' copy has in place of the last lists, likewise.
         outcome_signed: the nodes' signatures on the outcome.
         final: the nodes' signatures on the action that confirms or annuls the election.
         people: the entries of the roll by voter number. The audit sets them.
@@ -66,6 +67,9 @@ class Record:
     lists: Mapping[tuple[int, int], Sequence[bytes]] = field(
         default_factory=dict[tuple[int, int], Sequence[bytes]]
     )
+    leaves: Mapping[tuple[int, int], Sequence[bytes]] = field(
+        default_factory=dict[tuple[int, int], Sequence[bytes]]
+    )
     outcome: Outcome | None = None
     outcome_signed: Attestation | None = None
     final: Attestation | None = None
@@ -84,9 +88,36 @@ class Record:
         return len(self.rows) == self.ballots.count  # `rows` ends before an unreadable row
 
     def has_intact_list(self, layer: int, weight: int) -> bool:
-        """Return whether a trustee's output list matches the root in their account."""
+        """Return whether a trustee's output list, or its hashes, matches their account."""
         opening = self.openings.get((layer, weight))
-        return opening is not None and opening.after == self._roots.get((layer, weight))
+        if opening is None:
+            return False
+        # Without the count, anybody could fold two leaves into their parent, and claim a loss.
+        leaves = self.leaves.get((layer, weight))
+        if leaves is not None and len(leaves) != opening.kept:
+            return False
+        return opening.after == self._roots.get((layer, weight))
+
+    def has_output(self, layer: int, weight: int) -> bool:
+        """Return whether this copy has a trustee's output list, or its hashes."""
+        return (layer, weight) in self.lists or (layer, weight) in self.leaves
+
+    def output_has(self, layer: int, weight: int, entries: Iterable[bytes]) -> bool:
+        """Return whether all these ballots are in a trustee's output."""
+        leaves = self.leaves.get((layer, weight))
+        if leaves is None:
+            return set(entries).issubset(self.lists.get((layer, weight), ()))
+        return set(map(merkle.leaf, entries)).issubset(leaves)
+
+    @cached_property
+    def is_members_copy(self) -> bool:
+        """Whether this copy has hashes in place of the opened votes."""
+        return bool(archive.hashes_in(self.files))
+
+    def needs_members_copy(self) -> bool:
+        """Return whether the board has a weight so rare that members get no opened votes."""
+        ballot_counts = (len(self.cast[weight]) for weight in self.weights())
+        return members_copy.is_needed(self.definition, ballot_counts)
 
     def layer_input(self, layer: int, weight: int) -> Sequence[bytes] | None:
         """Return the ballots that a trustee had to decrypt, or None if they are not intact."""
@@ -140,7 +171,8 @@ class Record:
     @cached_property
     def _roots(self) -> Mapping[tuple[int, int], bytes]:
         """The Merkle root of each output list, by layer and weight."""
-        return {key: merkle.root(entries) for key, entries in self.lists.items()}
+        roots = {key: merkle.root(entries) for key, entries in self.lists.items()}
+        return roots | {key: merkle.root_of_leaves(leaves) for key, leaves in self.leaves.items()}
 
     def persons(self) -> dict[int, RollEntry]:
         """Return the roll without meetings' guests and voting cards, unless they may vote here."""
@@ -221,7 +253,7 @@ def read_record(files: Mapping[str, bytes], report: Report) -> Record | None:
     openings = reader.read_openings(definition)
     lists = reader.read_lists(definition, openings)
     roll_name = archive.roll_name(has_electorate=bool(definition.codes))
-    return Record(
+    record = Record(
         files=files,
         definition=definition,
         officers=officers,
@@ -233,10 +265,13 @@ def read_record(files: Mapping[str, bytes], report: Report) -> Record | None:
         ballots=Head.of(board_lines),
         openings=openings,
         lists=lists,
+        leaves=reader.read_leaves(definition),
         outcome=reader.read(archive.OUTCOME, Outcome.read, optional=True),
         outcome_signed=reader.read(archive.OUTCOME_SIGNED, Attestation.read, optional=True),
         final=reader.read(archive.FINAL, Attestation.read, optional=True),
     )
+    _check_members_copy(record, report)
+    return record
 
 
 class _Reader:
@@ -295,6 +330,35 @@ class _Reader:
             if entries is not None:
                 lists[layer, weight] = entries
         return lists
+
+    def read_leaves(self, definition: Definition) -> dict[tuple[int, int], Sequence[bytes]]:
+        """Return the readable hashes of the last layer, by layer and weight."""
+        leaves: dict[tuple[int, int], Sequence[bytes]] = {}
+        split = partial(split_entries, length=HASH_BYTES)
+        for layer, weight in archive.hashes_in(self._files):
+            if layer != len(definition.trustees):
+                continue  # `_check_members_copy` reports it
+            hashes = self.read(archive.hashes_name(layer, weight), split)
+            if hashes is not None:
+                leaves[layer, weight] = hashes
+        return leaves
+
+
+def _check_members_copy(record: Record, report: Report) -> None:
+    """Report hashes where the lists should be, since they would only prevent a recount."""
+    if not record.is_members_copy:
+        return
+    last_layer = len(record.definition.trustees)
+    may_have_hashes = record.needs_members_copy()
+    for layer, weight in archive.hashes_in(record.files):
+        if layer != last_layer or not may_have_hashes:
+            name = archive.hashes_name(layer, weight)
+            report.add_finding(name, "does not belong in the record of this election")
+    if may_have_hashes:
+        for layer, weight in record.lists:
+            if layer == last_layer:
+                name = archive.list_name(layer, weight)
+                report.add_finding(name, "does not belong in a members' copy")
 
 
 def _check_contents(files: Mapping[str, bytes], definition: Definition, report: Report) -> None:

@@ -8,7 +8,7 @@ A report ends with what no record can prove, so that nobody overestimates it.
 """
 
 import json
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from datetime import UTC, datetime
 from textwrap import wrap
@@ -18,6 +18,7 @@ from quorate_counting.display import visible
 from quorate_counting.rules import Headcount
 from quorate_proto.signing.encoding import to_base64
 from quorate_record.formats.definition import format_fingerprint
+from quorate_record.write_in_review import Accepted
 
 
 class Finding(NamedTuple):
@@ -107,6 +108,7 @@ class ReviewedSpelling(NamedTuple):
 
     Attributes:
         question: the question's id.
+        votes: None in a members' copy.
         shown_votes: `votes` as text, in the election's unit.
         counts_for: a listed choice or a new name; None if the spelling is void.
         unlike: the spelling does not clearly resemble that name.
@@ -114,7 +116,7 @@ class ReviewedSpelling(NamedTuple):
 
     question: str
     spelling: str
-    votes: int
+    votes: int | None
     shown_votes: str
     counts_for: str | None
     unlike: bool
@@ -124,7 +126,8 @@ class ReviewedSpelling(NamedTuple):
         spelling = json.dumps(self.spelling, ensure_ascii=False)
         fate = "void" if self.counts_for is None else f"counted for {self.counts_for}"
         warning = ", whose name it does not clearly resemble" if self.unlike else ""
-        return f"{self.question}: {spelling} (votes: {self.shown_votes}): {fate}{warning}"
+        votes = "" if self.votes is None else f" (votes: {self.shown_votes})"
+        return f"{self.question}: {spelling}{votes}: {fate}{warning}"
 
     def as_json(self) -> dict[str, object]:
         """Return it as JSON values."""
@@ -150,7 +153,11 @@ class Report:
         missing_could_change: by question id, whether papers that are confirmed as missing could
             have changed the outcome; None if the totals do not tell. Empty without any.
         disputed_could_change: the same for disputes.
-        write_ins: every spelling, once there is a valid review of them.
+        write_ins: every spelling, once there is a valid review of them. A members' copy has only
+            the accepted ones.
+        accepted: that review's decisions.
+        is_recounted: the results were counted again from the votes, which a members' copy lacks.
+        is_unsigned: the results are not recounted, and rest on a review that no node has signed.
     """
 
     e: bytes = b""
@@ -171,6 +178,9 @@ class Report:
     missing_could_change: dict[str, bool | None] = field(default_factory=dict[str, bool | None])
     disputed_could_change: dict[str, bool | None] = field(default_factory=dict[str, bool | None])
     write_ins: list[ReviewedSpelling] = field(default_factory=list[ReviewedSpelling])
+    accepted: Accepted = field(default_factory=dict[str, Mapping[str, str]])
+    is_recounted: bool = False
+    is_unsigned: bool = False
 
     @property
     def is_good(self) -> bool:
@@ -184,6 +194,14 @@ class Report:
         for finding in self.findings:
             parties += finding.parties
         return list(dict.fromkeys(parties))
+
+    @property
+    def recount_caveat(self) -> str:
+        """Whose word the results rest on, or "" if there are none or they were recounted."""
+        if self.is_recounted or not self.results:
+            return ""
+        signed = _UNSIGNED if self.is_unsigned else "The servers have signed the totals."
+        return f"{signed} Only an auditor with the full record can recount them."
 
     def add_finding(self, where: str, what: str, parties: Iterable[str] = ()) -> None:
         """Record a problem."""
@@ -221,6 +239,10 @@ UNKNOWABLE = (
     "what a voter's device did with the vote before it was sealed",
 )
 """The statements that no record can prove."""
+_UNSIGNED = (
+    "The totals after the review of write-ins are unsigned until the servers sign the confirmed "
+    "result."
+)
 _MAY_BE_REPLACED = (
     "A key holder could have replaced votes while opening them. Only their voters can notice "
     "that, by checking their own ballots."
@@ -240,6 +262,8 @@ def as_text(report: Report, now_us: int = 0) -> str:
 def verdict(report: Report) -> str:
     """Return the conclusion of the report."""
     if report.is_good:
+        if report.is_anchored and report.recount_caveat:
+            return "Nothing is wrong in this members' copy, but its result is not recounted."
         if report.is_anchored:
             return "Nothing is wrong."
         return "Nothing is wrong in it, but no fingerprint was compared: use --fingerprint."
@@ -289,6 +313,7 @@ def as_json(report: Report, now_us: int = 0) -> dict[str, object]:
         "parties": report.parties,
         "printed": format_fingerprint(report.e) if report.e else "",
         "reached": report.reached,
+        "recounted": report.is_recounted,
         "results": report.results,
         "title": report.title,
         "undecided": undecided,
@@ -297,6 +322,7 @@ def as_json(report: Report, now_us: int = 0) -> dict[str, object]:
         "missing_could_change": report.missing_could_change,
         "disputed_could_change": report.disputed_could_change,
         "unknowable": list(UNKNOWABLE),
+        "unsigned": report.is_unsigned,
         "write_ins": [spelling.as_json() for spelling in report.write_ins],
     }
 
@@ -318,7 +344,7 @@ def _render_lines(report: Report, now_us: int) -> Iterator[str]:
         yield f"Fingerprint: {format_fingerprint(report.e)}"
         yield from wrapped(_as_sentence(report.anchor))
         yield from wrapped(_as_sentence(f"stage: {report.reached}"))
-    yield from _render_section("Result", report.results)
+    yield from _render_section(_result_heading(report), report.results)
     yield from _render_section("Review of write-ins", list(map(str, report.write_ins)))
     yield from _render_section("Notes", _all_notes(report, now_us))
     if report.checks:
@@ -339,7 +365,14 @@ def _render_lines(report: Report, now_us: int) -> Iterator[str]:
     yield ""
     if report.is_good and report.results:
         yield from wrapped(_MAY_BE_REPLACED)
+        yield from wrapped(report.recount_caveat)
     yield from wrapped(verdict(report))
+
+
+def _result_heading(report: Report) -> str:
+    if report.is_unsigned:
+        return "Result (unsigned, and not recounted)"
+    return "Result" if report.is_recounted else "Result (not recounted)"
 
 
 def _all_notes(report: Report, now_us: int) -> list[str]:

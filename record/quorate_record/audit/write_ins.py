@@ -2,6 +2,7 @@
 
 The audit lists what the review did with each spelling, and warns where that looks wrong. Whether a
 spelling really means that person is for people to judge, so no warning is a finding.
+A members' copy has no votes, so there the review is taken as the officer signed it.
 """
 
 from collections.abc import Callable, Sequence
@@ -41,8 +42,41 @@ def apply_review(
             shown_results.append(_report_question(definition, count_input, entry, report))
         else:
             shown_results.append(result)
-    report.add_note("An officer has decided whom the written names mean; the audit log has how.")
+    _note_review(review, report)
     return shown_results
+
+
+def take_review(
+    definition: Definition, results: list[Result], review: Review, report: Report
+) -> list[Result]:
+    """Like `apply_review` without the votes. Only the accepted spellings can be listed."""
+    questions = {question.id: question for question in definition.questions if question.write_ins}
+    try:
+        reviewed = {
+            entry.question: Result.from_json(questions[entry.question], from_json(entry.result))
+            for entry in review
+        }
+    except (KeyError, ValueError):
+        report.add_finding(archive.ACTIONS, "has a review of write-ins that cannot be read")
+        return results
+
+    for entry in review:
+        question = questions[entry.question]
+        unlike = find_unlike(question.choices, dict(entry.accepted))
+        for text, name in entry.accepted:
+            spelling = ReviewedSpelling(question.id, text, None, "", name, unlike=text in unlike)
+            report.write_ins.append(spelling)
+        _warn_of_look_alikes(question, reviewed[question.id], report)
+    _note_review(review, report)
+    return [
+        reviewed.get(question.id, result)
+        for question, result in zip(definition.questions, results, strict=True)
+    ]
+
+
+def _note_review(review: Review, report: Report) -> None:
+    report.accepted = accepted_in(review)
+    report.add_note("An officer has decided whom the written names mean; the audit log has how.")
 
 
 def _report_question(
@@ -67,16 +101,20 @@ def _report_question(
         report.write_ins.append(spelling)
 
     result = Result.from_json(question, from_json(entry.result))
+    _warn_of_look_alikes(question, result, report)
     extended = with_new_names(question, result)
-    new_names = extended.choices[len(question.choices) :]
+    result = result.with_excess(count_excess(result, accepted, votes_by_spelling))
+    return result.with_unlike(extended, count_unlike(question.choices, accepted, votes_by_spelling))
+
+
+def _warn_of_look_alikes(question: Question, reviewed: Result, report: Report) -> None:
+    new_names = with_new_names(question, reviewed).choices[len(question.choices) :]
     for name, other in find_look_alikes(question.choices, new_names):
         report.add_note(
             f'Warning: in the question {question.id}, the names "{name}" and "{other}" look alike, '
             "but the review treats them as two people.",
             first=True,
         )
-    result = result.with_excess(count_excess(result, accepted, votes_by_spelling))
-    return result.with_unlike(extended, count_unlike(question.choices, accepted, votes_by_spelling))
 
 
 def count_formatter(definition: Definition, question: Question) -> Callable[[int], str]:

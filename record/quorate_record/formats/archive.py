@@ -11,6 +11,7 @@ meeting's vote, `terms.json`.
 
 A layer is one trustee's decryption. Its list has the output ballots of one weight, and its account
 is the trustee's signed report on them: `layer-2/weight-1.list` and `layer-2/weight-1.json`.
+In a members' copy, `weight-1.hashes` replaces each list of the last layer; see `members_copy.py`.
 """
 
 import re
@@ -49,8 +50,9 @@ _BEFORE_LAYERS = (
 )
 _AFTER_LAYERS = (OUTCOME, OUTCOME_SIGNED, FINAL, ACTIONS)
 _LAYER_FILE = re.compile(
-    r"layer-(?P<layer>[1-7])/weight-(?P<weight>[1-9]\d{0,15})\.(?P<suffix>list|json)"
+    r"layer-(?P<layer>[1-7])/weight-(?P<weight>[1-9]\d{0,15})\.(?P<suffix>list|hashes|json)"
 )
+_LAYER_SUFFIXES = ("list", "hashes", "json")  # in the order of the archive
 
 
 class Document(ABC):
@@ -90,6 +92,11 @@ def list_name(layer: int, weight: int) -> str:
     return f"layer-{layer}/weight-{weight}.list"
 
 
+def hashes_name(layer: int, weight: int) -> str:
+    """Return the name of the file that replaces that list in a members' copy."""
+    return f"layer-{layer}/weight-{weight}.hashes"
+
+
 def account_name(layer: int, weight: int) -> str:
     """Return the file name of the trustee's signed account of that list."""
     return f"layer-{layer}/weight-{weight}.json"
@@ -109,8 +116,17 @@ def sort_names(names: Iterable[str]) -> list[str]:
 
 def layers_in(names: Iterable[str]) -> list[tuple[int, int]]:
     """Return the layer and weight of every account, ascending."""
+    return _layers_with(names, "json")
+
+
+def hashes_in(names: Iterable[str]) -> list[tuple[int, int]]:
+    """Return the layer and weight of every file of hashes, ascending."""
+    return _layers_with(names, "hashes")
+
+
+def _layers_with(names: Iterable[str], suffix: str) -> list[tuple[int, int]]:
     layer_files = filter(None, map(_parse_layer_name, names))
-    return sorted((file.layer, file.weight) for file in layer_files if file.is_account)
+    return sorted((file.layer, file.weight) for file in layer_files if file.suffix == suffix)
 
 
 def missing_files(names: Collection[str]) -> list[str]:
@@ -121,7 +137,8 @@ def missing_files(names: Collection[str]) -> list[str]:
     layer_files = list(filter(None, map(_parse_layer_name, names)))
     required: set[str] = set()
     for layer, weight, _ in layer_files:
-        required.add(list_name(layer, weight))
+        if hashes_name(layer, weight) not in names:
+            required.add(list_name(layer, weight))
         required.add(account_name(layer, weight))
         if layer > 1:
             required.add(account_name(layer - 1, weight))
@@ -133,18 +150,18 @@ def missing_files(names: Collection[str]) -> list[str]:
 
 
 class _LayerFile(NamedTuple):
-    """The parts of the name of a trustee's list or account. A list sorts before its account."""
+    """The parts of the name of a trustee's list, its hashes or its account."""
 
     layer: int
     weight: int
-    is_account: bool
+    suffix: str
 
 
 def _parse_layer_name(name: str) -> _LayerFile | None:
     match = _LAYER_FILE.fullmatch(name)
     if match is None:
         return None
-    return _LayerFile(int(match["layer"]), int(match["weight"]), match["suffix"] == "json")
+    return _LayerFile(int(match["layer"]), int(match["weight"]), match["suffix"])
 
 
 def _sort_key(name: str) -> tuple[int, ...]:
@@ -156,7 +173,7 @@ def _sort_key(name: str) -> tuple[int, ...]:
     file = _parse_layer_name(name)
     if file is None:
         raise ValueError(f"no file of a record is called {name!a:.100}")
-    return 1, file.layer, file.weight, file.is_account
+    return 1, file.layer, file.weight, _LAYER_SUFFIXES.index(file.suffix)
 
 
 SUFFIX = ".qrecord"
@@ -276,6 +293,15 @@ def read(archive: bytes | memoryview) -> dict[str, bytes]:
     if list(files) != sort_names(files):
         raise ArchiveError("its files are not in their order")
     return files
+
+
+def is_members_copy(archive: bytes) -> bool:
+    """Return whether an archive's table of contents lists hashes. It checks nothing else."""
+    try:
+        _, size = _read_header(archive[:_BLOCK_BYTES], 0)
+    except ArchiveError:
+        return False
+    return b'.hashes"' in archive[_BLOCK_BYTES : _BLOCK_BYTES + size]
 
 
 def _read_header(written: bytes, offset: int) -> tuple[str, int]:

@@ -5,7 +5,7 @@ search runs on the whole record, locally, so no server learns which ballot is th
 types their number from their letter, which exposes a ballot file made with somebody else's key.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import dataclass
 from enum import StrEnum
 from textwrap import wrap
@@ -13,19 +13,13 @@ from typing import NamedTuple
 
 from quorate_counting.naming import describe_answer
 from quorate_record.audit.reader import Record
-from quorate_record.audit.report import (
-    COLUMNS,
-    Report,
-    ReviewedSpelling,
-    sanitize,
-    verdict,
-    wrapped,
-)
+from quorate_record.audit.report import COLUMNS, Report, sanitize, verdict, wrapped
 from quorate_record.evidence import Evidence, LayerEvidence, ReceiptEvidence
 from quorate_record.formats import ballots
 from quorate_record.formats.definition import format_fingerprint
 from quorate_record.voters.ballot_file import BallotFile
 from quorate_record.voters.written_votes import WrittenVote, find_written_votes
+from quorate_record.write_in_review import Accepted
 
 
 class CheckState(StrEnum):
@@ -77,17 +71,17 @@ def check_ballot(ballot: BallotFile, number: int, record: Record) -> Iterator[Ba
         yield BallotCheck("so few ballots had your weight that they stay sealed", CheckState.FOUND)
         return
 
-    has_written_name = bool(_find_written(ballot, review=()))
+    has_written_name = bool(_find_written(ballot, accepted={}))
     for layer in range(1, len(record.definition.trustees) + 1):
         what = _describe_layer(record, layer, ballot.weight, has_written_name=has_written_name)
-        entries = record.lists.get((layer, ballot.weight))
-        if entries is None:
-            yield BallotCheck(what, CheckState.NOT_YET)
+        if record.has_output(layer, ballot.weight):
+            is_found = record.output_has(layer, ballot.weight, [sealed.layers[layer]])
+            yield BallotCheck(what, _found_or_missing(is_found))
         else:
-            yield BallotCheck(what, _found_or_missing(sealed.layers[layer] in entries))
+            yield BallotCheck(what, CheckState.NOT_YET)
 
 
-def _find_written(ballot: BallotFile, review: Sequence[ReviewedSpelling]) -> list[WrittenVote]:
+def _find_written(ballot: BallotFile, accepted: Accepted) -> list[WrittenVote]:
     """Return the names that a ballot writes in, with what the review has made of them."""
     vote = ballots.read_vote(ballot.definition, ballot.sealed().layers[-1])
     if isinstance(vote, str):  # it is invalid
@@ -95,7 +89,7 @@ def _find_written(ballot: BallotFile, review: Sequence[ReviewedSpelling]) -> lis
     written = list[WrittenVote]()
     for question, answer in zip(ballot.definition.questions, vote.answers, strict=True):
         if not isinstance(answer, int):  # a spoilt answer is a number
-            written += find_written_votes(question, answer, review)
+            written += find_written_votes(question, answer, accepted)
     return written
 
 
@@ -161,10 +155,9 @@ def complaint(ballot: BallotFile, record: Record) -> Complaint | None:
         return Complaint(ReceiptEvidence(ballot.receipt), shown_to="")
 
     for layer in range(1, len(trustees) + 1):
-        entries = record.lists.get((layer, ballot.weight))
-        if entries is None:
+        if not record.has_output(layer, ballot.weight):
             return None
-        if sealed.layers[layer] not in entries:
+        if not record.output_has(layer, ballot.weight, [sealed.layers[layer]]):
             evidence = LayerEvidence(
                 election=record.definition.e,
                 layer=layer,
@@ -275,8 +268,10 @@ class Verification:
             "never_accepted": self.never_accepted,
             "on_paper": bool(self.mark),
             "reached": self.report.reached,
+            "recounted": self.report.is_recounted,
             "title": self.title,
             "tracker": self.tracker,
+            "unsigned": self.report.is_unsigned,
             "vote": list(self.vote),
             "write_ins": [written._asdict() for written in self.written],
         }
@@ -308,6 +303,9 @@ class Verification:
             yield f"Your vote is in the last list under the tracker {self.tracker}:"
             for line in self.vote:
                 yield from wrapped(f"  {line}", 4)
+            if self.is_good and (caveat := self.report.recount_caveat):
+                yield ""
+                yield from wrapped(f"Your ballot was opened unchanged. {caveat}")
         key_check = self.checks[0]
         if key_check.state == CheckState.MISSING:
             yield ""
@@ -336,9 +334,8 @@ def verify(ballot: BallotFile, number: int, record: Record, report: Report) -> V
 
     sealed = ballot.sealed()
     plaintext = sealed.layers[-1]
-    last_list = record.lists.get((len(definition.trustees), ballot.weight), ())
     vote_lines: tuple[str, ...] = ()
-    if plaintext in last_list:
+    if record.output_has(len(definition.trustees), ballot.weight, [plaintext]):
         vote = ballots.read_vote(definition, plaintext)
         if isinstance(vote, str):
             vote_lines = (f"invalid, and not counted: {vote}",)
@@ -355,7 +352,7 @@ def verify(ballot: BallotFile, number: int, record: Record, report: Report) -> V
         never_accepted=never_accepted(ballot, record),
         number_voted=has_voted(record, number),
         mark=describe_mark(record, number),
-        written=tuple(_find_written(ballot, report.write_ins)) if vote_lines else (),
+        written=tuple(_find_written(ballot, report.accepted)) if vote_lines else (),
     )
 
 

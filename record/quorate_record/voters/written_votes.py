@@ -1,13 +1,14 @@
 """Whom the names that one voter has written in count for, after the review of write-ins."""
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from typing import NamedTuple
 
 from quorate_counting.answers import Answer, listed_votes, pack
 from quorate_counting.questions import Question
 from quorate_counting.written_names import written_votes
-from quorate_record.audit.report import ReviewedSpelling
+from quorate_record.resemblance import find_unlike
+from quorate_record.write_in_review import Accepted
 
 
 class WrittenVote(NamedTuple):
@@ -48,31 +49,30 @@ class WrittenVote(NamedTuple):
 
 
 def find_written_votes(
-    question: Question, answer: Answer, review: Sequence[ReviewedSpelling]
+    question: Question, answer: Answer, accepted: Accepted
 ) -> Iterator[WrittenVote]:
-    """Yield the written names of a valid answer. `review` is the audit's, and may be empty."""
+    """Yield the written names of a valid answer. `accepted` is empty before the review."""
     if not question.write_ins:
         return
-    decided = {entry.spelling: entry for entry in review if entry.question == question.id}
+    name_by_spelling = accepted.get(question.id)
+    unlike = find_unlike(question.choices, name_by_spelling or {})
     most_votes = question.best if question.counting_method.cumulative else 1
     votes_by_name = Counter[str | None]()
     for choice, votes in listed_votes(question, pack(question, answer)).items():
         votes_by_name[question.choices[choice]] = votes
 
     for spelling, votes in written_votes(answer).items():
-        entry = decided.get(spelling)
-        if entry is None:
+        if name_by_spelling is None:
             yield WrittenVote(question.id, spelling)
             continue
-        votes_by_name[entry.counts_for] += votes
-        exceeds_limit = (
-            entry.counts_for is not None and votes_by_name[entry.counts_for] > most_votes
-        )
+        name = name_by_spelling.get(spelling)  # a review voids all that it does not accept
+        votes_by_name[name] += votes
+        exceeds_limit = name is not None and votes_by_name[name] > most_votes
         yield WrittenVote(
             question=question.id,
             spelling=spelling,
             reviewed=True,
-            counts_for=entry.counts_for,
-            unlike=entry.unlike,
+            counts_for=name,
+            unlike=spelling in unlike,
             exceeds_limit=exceeds_limit,
         )

@@ -6,6 +6,7 @@ cluster had published, and the action `resume` takes over the rows and steps tha
 Rule 1: the record must pass the audit, and agree with all that this cluster has. An older one adds
 nothing.
 Rule 2: a majority of the nodes has its files before the Raft log refers to them.
+Rule 3: a members' copy lacks the opened votes, so it will do only if the backup has them.
 """
 
 import asyncio
@@ -90,6 +91,11 @@ class RecordAdopter:
             raise invalid("the record contradicts the backup; it may be from a trial restore")
         del adoption.rows[: source.actions.count]
         del adoption.steps[: len(sealed.steps)]
+        if adoption.steps and result["has_hashes"]:
+            raise invalid(
+                "the file is a members' copy, and the backup lacks the opened votes; use the full "
+                "record, or restore a newer backup"
+            )
         if adoption.ByteSize() > MAX_ADOPTION_BYTES:
             raise invalid("the record's log is too far ahead of the backup; restore a newer one")
         return adoption

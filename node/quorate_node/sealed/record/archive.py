@@ -5,6 +5,8 @@ Rule 2: it is built once for each step of the election and stored on disk. So a 
 at any offset and needs no memory.
 Rule 3: it ends before the first row of an officer whose CA the definition does not name, as after a
 restore. No auditor could check that row.
+Rule 4: from data format 10, it is the members' copy unless the full record is asked for. An older
+node would serve the votes to anybody, so the two copies must not differ before.
 """
 
 import asyncio
@@ -16,6 +18,7 @@ from typing import NamedTuple
 
 import grpc
 
+from quorate_common.data_format import DataFormat
 from quorate_node.auth.audience import ANYBODY, Reader
 from quorate_node.errors import election_deleted
 from quorate_node.sealed.record.authorities import CaArchive
@@ -25,7 +28,7 @@ from quorate_proto.internal.command_pb2 import Attest
 from quorate_proto.signing.encoding import from_base64, from_json, to_base64, to_json
 from quorate_proto.signing.roll import signer_of
 from quorate_record.audit import officers
-from quorate_record.formats import archive, audit_log
+from quorate_record.formats import archive, audit_log, members_copy
 from quorate_record.formats.archive import ArchiveFile, write_files
 from quorate_record.formats.ballots import Board
 from quorate_record.formats.signed_messages import Signed, signatures_json
@@ -63,6 +66,7 @@ class RecordSource(NamedTuple):
     deletion: Deletion | None = None
     may_be_signed: bool = True
     """False while a restore keeps the nodes from signing anything for this election."""
+    data_format: int = 0
 
 
 def record_source(state: Elections, election_hash: bytes) -> RecordSource | None:
@@ -80,14 +84,18 @@ def record_source(state: Elections, election_hash: bytes) -> RecordSource | None
         signers=state.signed.signers.freeze(),
         deletion=election.deletion,
         may_be_signed=box.may_be_signed(log),
+        data_format=0 if state.cluster_config is None else state.cluster_config.format,
     )
 
 
-class _CachedRecord(NamedTuple):
+class StoredRecord(NamedTuple):
     """An archive on disk. It is current while the election has the same `version`."""
 
+    sha256: bytes
+    size: int
+    has_hashes: bool
+    """Whether it is a members' copy that differs from the full record."""
     version: object
-    blob: Blob
 
 
 class _CachedCertificates(NamedTuple):
@@ -119,8 +127,10 @@ class RecordBuilder:
         self._store = store
         self._documents = documents
         self._authorities = authorities
-        # All three are by election hash. `_records` has the least recently used first.
-        self._records: dict[bytes, _CachedRecord] = {}
+        # By election hash and `has_hashes`, the least recently used first.
+        self._records: dict[tuple[bytes, bool], StoredRecord] = {}
+        # These three are by election hash.
+        self._has_rare_weight: dict[bytes, bool] = {}
         self._scans: dict[bytes, _LogScan] = {}
         self._certificates: dict[bytes, _CachedCertificates] = {}
         self._lock = asyncio.Lock()
@@ -128,12 +138,20 @@ class RecordBuilder:
     @property
     def files(self) -> set[bytes]:
         """The hashes of the cached records."""
-        return {record.blob.sha256 for record in self._records.values()}
+        return {record.sha256 for record in self._records.values()}
 
     async def record(
-        self, election_hash: bytes, timeout_s: float, reader: Reader = ANYBODY
-    ) -> Blob | None:
-        """Return the current record, or None if it is unknown or hidden. Raises Refusal."""
+        self,
+        election_hash: bytes,
+        timeout_s: float,
+        reader: Reader = ANYBODY,
+        *,
+        full: bool = False,
+    ) -> StoredRecord | None:
+        """Return the current record, or None if it is unknown or hidden. Raises Refusal.
+
+        The caller must have checked that the reader may have the `full` one.
+        """
 
         def visible_source(state: Elections) -> RecordSource | None:
             if not reader.sealed(state, election_hash):
@@ -148,22 +166,39 @@ class RecordBuilder:
         async with self._lock:
             row_count = await asyncio.to_thread(self._row_count, source)
             version = (row_count, len(source.sealed.steps), frozenset(source.sealed.attested))
-            cached = self._records.pop(election_hash, None)
+            has_hashes = not full and await self._has_members_copy(source)
+            cached = self._records.pop((election_hash, has_hashes), None)
             if cached is None or cached.version != version:
-                files = await self.archive_files(source)
+                files = await self.archive_files(source, has_hashes=has_hashes)
                 blob = await asyncio.to_thread(self._store.put, write_files(election_hash, files))
-                cached = _CachedRecord(version, blob)
-            self._records[election_hash] = cached
+                cached = StoredRecord(blob.sha256, blob.size, has_hashes, version)
+            self._records[election_hash, has_hashes] = cached
             while len(self._records) > MAX_CACHED_RECORDS:
                 least_recent = next(iter(self._records))
                 del self._records[least_recent]
-            return cached.blob
+            return cached
+
+    async def _has_members_copy(self, source: RecordSource) -> bool:
+        """Return whether the members' copy differs from the full record (rule 4)."""
+        sealed = source.sealed
+        definition = sealed.terms
+        if source.data_format < DataFormat.V10 or len(sealed.steps) < len(definition.trustees):
+            return False
+        if sealed.e not in self._has_rare_weight:
+            # The first trustee took all ballots of each opened weight, so the board is not needed.
+            read_account = self._documents.trustees.read
+            ballot_counts = [
+                (await read_account(files.account)).taken for files in sealed.steps[0].files
+            ]
+            self._has_rare_weight[sealed.e] = members_copy.is_needed(definition, ballot_counts)
+        return self._has_rare_weight[sealed.e]
 
     async def remove(self, deleted: Iterable[bytes]) -> None:
         """Remove the archives of deleted elections from the disk, those of earlier stages too."""
         async with self._lock:
             for election_hash in deleted:
-                self._records.pop(election_hash, None)
+                for has_hashes in (False, True):
+                    self._records.pop((election_hash, has_hashes), None)
             await asyncio.to_thread(self._remove_uncached)
 
     def _remove_uncached(self) -> None:
@@ -178,14 +213,17 @@ class RecordBuilder:
         ]
         self._store.drop(archives, self.files)
 
-    async def archive_files(self, source: RecordSource) -> list[ArchiveFile]:
+    async def archive_files(
+        self, source: RecordSource, *, has_hashes: bool = False
+    ) -> list[ArchiveFile]:
         """Return the record's files, unordered and without the manifest."""
         board = None
         if source.sealed.ballots is not None:
             # This comes first, since it fails if the ballots have been deleted meanwhile.
             board = (await self._documents.board_of(source.sealed.e)).file
         await self._documents.fetch_all(digest for digest, _ in source.sealed.files())
-        return await asyncio.to_thread(lambda: list(self._all_files(source, board)))
+        files = self._all_files(source, board, has_hashes=has_hashes)
+        return await asyncio.to_thread(list, files)
 
     def certificates(self, source: RecordSource) -> bytes:
         """Return the record's file with the certificates of the CA and of all who signed a row."""
@@ -206,7 +244,9 @@ class RecordBuilder:
         self._certificates[definition.e] = _CachedCertificates(version, content)
         return content
 
-    def _all_files(self, source: RecordSource, board: Blob | None) -> Iterator[ArchiveFile]:
+    def _all_files(
+        self, source: RecordSource, board: Blob | None, *, has_hashes: bool
+    ) -> Iterator[ArchiveFile]:
         sealed = source.sealed
         row_count = self._row_count(source)
         yield _small_file(archive.DEFINITION, sealed.definition)
@@ -223,8 +263,12 @@ class RecordBuilder:
             yield _small_file(archive.BOARD, signed_board(sealed))
         for layer, step in enumerate(sealed.steps, 1):
             for files in step.files:
-                list_name = archive.list_name(layer, files.weight)
-                yield self._stored_file(list_name, files.list, files.list_size)
+                if has_hashes and layer == len(sealed.terms.trustees):
+                    hashes = members_copy.hashes_of(sealed.terms, self._store.read(files.list))
+                    yield _small_file(archive.hashes_name(layer, files.weight), hashes)
+                else:
+                    list_name = archive.list_name(layer, files.weight)
+                    yield self._stored_file(list_name, files.list, files.list_size)
                 account_name = archive.account_name(layer, files.weight)
                 yield self._stored_file(account_name, files.account, files.account_size)
         yield from self._final_files(source)

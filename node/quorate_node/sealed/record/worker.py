@@ -139,7 +139,8 @@ def unpack_record(task: Json, store: BlobStore) -> Json:
         _store_layer(put_step, record, store)
     _add_attestations(adoption, record, store)
     board_step = to_base64(steps[0]) if steps else ""
-    return _blob_fields(store.put([adoption.SerializeToString()])) | {"board": board_step}
+    blob = store.put([adoption.SerializeToString()])
+    return _blob_fields(blob) | {"board": board_step, "has_hashes": record.is_members_copy}
 
 
 def _add_signers(adoption: pb.Adoption, record: Record) -> None:
@@ -152,6 +153,8 @@ def _add_signers(adoption: pb.Adoption, record: Record) -> None:
 def _store_layer(put_step: pb.PutStep, record: Record, store: BlobStore) -> None:
     """Store a layer's files as blobs, and name them in its step."""
     for weight in record.weights():
+        if (put_step.layer, weight) in record.leaves:
+            continue  # `RecordAdopter` takes a members' copy only if it needs no layer from it
         entries = store.put([record.files[archive.list_name(put_step.layer, weight)]])
         account = store.put([record.files[archive.account_name(put_step.layer, weight)]])
         put_step.files.add(

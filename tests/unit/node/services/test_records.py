@@ -14,7 +14,7 @@ from support.fakes.lone_node import OFFICERS, expect_status
 
 
 def returning(value):
-    async def method(*_):
+    async def method(*_, **__):
         return value
 
     return method
@@ -49,7 +49,7 @@ async def test_unknown_election_has_neither_a_status_nor_a_record():
 
 
 async def test_record_that_has_left_the_disk_can_be_asked_for_again():
-    record = SimpleNamespace(sha256=bytes(32), size=1)
+    record = SimpleNamespace(sha256=bytes(32), size=1, has_hashes=False)
     service = service_with(
         records=SimpleNamespace(record=returning(record)),
         store=SimpleNamespace(open=lambda _: None),

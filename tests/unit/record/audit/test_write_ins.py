@@ -7,7 +7,7 @@ import pytest
 from quorate_counting import Context, Question, count, pack
 from quorate_counting.write_ins import CountInput
 from quorate_record.audit.audit import audit
-from quorate_record.audit.report import Report, ReviewedSpelling, as_json, as_text
+from quorate_record.audit.report import Report, as_json, as_text
 from quorate_record.audit.write_ins import apply_review
 from quorate_record.audit_request import AuditRequest, run_audit
 from quorate_record.formats import archive
@@ -129,9 +129,9 @@ def test_audit_accepts_a_review_that_is_too_long_for_nodes():
 )
 def test_voter_learns_whom_their_written_name_counts_for(fields, answer, name, ending):
     question = Question.from_json(ASKED | fields)
-    review = [ReviewedSpelling("q", "Zoe", 1, "1", name, unlike=name is not None)]
+    review = {"q": {} if name is None else {"Zoe": name}}
     [reviewed] = find_written_votes(question, answer, review)
     assert str(reviewed).endswith(ending)
     assert reviewed.is_doubtful
-    [waiting] = find_written_votes(question, answer, [])
+    [waiting] = find_written_votes(question, answer, {})
     assert "counts for nobody until an officer has reviewed" in str(waiting)

@@ -30,7 +30,11 @@ _MAX_DIGITS = 9
 async def record(ctx: DeskContext) -> Response:
     """Download the current record, if a majority of the nodes has the same."""
     definition = await _definition(ctx, ctx.query("name"))
-    content = await ctx.desk.run(lambda client: opening.agreed_record(client, definition))
+    # The officers of a local desk hold its certificate anyway. Those of a hosted one do not.
+    full = not ctx.desk.hosted
+    content = await ctx.desk.run(
+        lambda client: opening.agreed_record(client, definition, full=full)
+    )
     if content is None:
         return ctx.show_message(
             lazy("The servers do not have the same record yet"),

@@ -1,0 +1,45 @@
+"""The members' copy of a record, which has hashes in place of the opened votes.
+
+The board says who has which weight, and each weight is opened apart. So the last list of a rare
+weight would show how its few voters voted.
+
+Rule 1: a record has a members' copy if its definition has several weights, and its board opens one
+with fewer than `MIN_BALLOTS_IN_PUBLIC` ballots. The copy differs once the last layer is opened.
+Rule 2: it replaces every list of the last layer. With only some replaced, the totals would give the
+others away.
+Rule 3: the hashes are the list's Merkle leaves, in order, so the trustee's signature covers them.
+The 160 random bits of each vote's tracker prevent guessing.
+Rule 4: weights are never merged, or a key holder could swap ballots between them unseen.
+"""
+
+from collections.abc import Iterable, Mapping
+
+from quorate_proto.signing import merkle
+from quorate_record.formats import archive
+from quorate_record.formats.definition import Definition
+from quorate_record.formats.tally import split_entries
+
+MIN_BALLOTS_IN_PUBLIC = 10
+
+
+def is_needed(definition: Definition, ballot_counts: Iterable[int]) -> bool:
+    """Return whether a record has a members' copy, given the ballots of each opened weight."""
+    has_several_weights = len(definition.classes) > 1
+    return has_several_weights and any(count < MIN_BALLOTS_IN_PUBLIC for count in ballot_counts)
+
+
+def hashes_of(definition: Definition, last_list: bytes) -> bytes:
+    """Return the content of the file that replaces a list. Raises ValueError."""
+    entries = split_entries(last_list, definition.entry_bytes(len(definition.trustees)))
+    return b"".join(map(merkle.leaf, entries))
+
+
+def of_files(files: Mapping[str, bytes]) -> dict[str, bytes]:
+    """Return a full record's files with hashes for its last lists, and a new table of contents."""
+    definition = Definition.read(files[archive.DEFINITION])
+    copy = {name: content for name, content in files.items() if name != archive.CONTENTS}
+    for layer, weight in archive.layers_in(files):
+        if layer == len(definition.trustees):
+            last_list = copy.pop(archive.list_name(layer, weight))
+            copy[archive.hashes_name(layer, weight)] = hashes_of(definition, last_list)
+    return archive.read(b"".join(archive.write(definition.e, copy)))
