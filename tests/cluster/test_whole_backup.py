@@ -10,7 +10,6 @@ import pytest
 from quorate_client import Client, SealedStage
 from quorate_client.backups.archive import read_archive
 from quorate_client.backups.keys import load_identity
-from quorate_client.sync import download_record
 from quorate_node.config import load_config
 from quorate_office.roll.credentials import CodeList
 from quorate_operations.backups.folder import list_backups
@@ -22,7 +21,7 @@ from quorate_record.audit.audit import audit
 from quorate_record.formats import archive
 from support.nodes.cluster import LocalCluster
 from support.processes.cli_user import Desk
-from support.sealed.on_nodes import set_peers
+from support.sealed.on_nodes import final_record, set_peers
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
@@ -88,7 +87,7 @@ def test_backup_and_its_key_finish_a_secret_ballot_after_the_cluster_is_lost(off
         officer.type("election", "confirm", "board", "--yes")
         set_peers(client, "board", SealedStage.FINAL)
         assert [row.count for row in client.get_results("board").counts] == [len(MEMBERS), 0]
-        report, _ = audit(archive.read(download_record(client, e)), e=e)
+        report, _ = audit(archive.read(final_record(client, e)), e=e)
     assert (report.findings, report.reached) == ([], "final")
     assert list(CodeList(Path("desk/letters.csv"))) == list(CodeList(Path("letters.csv")))
 

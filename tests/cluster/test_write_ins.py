@@ -139,7 +139,7 @@ def test_secret_ballot_is_confirmed_only_after_the_review(client, voters, tmp_pa
 
     on_nodes.set_peers(client, "sealed", SealedStage.FINAL)
     assert_zoe_has_won(client, "sealed")
-    report, record = audit(archive.read(download_record(client, election_hash)))
+    report, record = audit(archive.read(on_nodes.final_record(client, election_hash)))
     assert not report.findings
     assert "write-in votes: 4 (3 moved to Zoë Park, 1 voided)" in report.results[0]
 

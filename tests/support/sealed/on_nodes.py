@@ -19,6 +19,7 @@ from quorate_client import (
     validation,
 )
 from quorate_client.models import ActionOutcome, SealedTerms, WrittenElection
+from quorate_client.sync import download_record
 from quorate_counting import Question
 from quorate_counting.definition import Definition as Asked
 from quorate_office.sealed.actions import confirmation, publication
@@ -211,6 +212,19 @@ def same_record(cluster: LocalCluster, held: Announced) -> bytes:
 def set_peers(client: Client, title: str, stage: SealedStage) -> None:
     """Wait until the election has reached this stage."""
     eventually(lambda: client.get_sealed_election(title).stage == stage, f"it is {stage.name}", 90)
+
+
+def final_record(client: Client, election_hash: bytes, *, full: bool = False) -> bytes:
+    """Return a confirmed or annulled election's record, once the nodes have signed its end.
+
+    The stage changes with the officer's action, a moment before they do.
+    """
+
+    def signed_record() -> bytes | None:
+        content = download_record(client, election_hash, full=full)
+        return content if archive.FINAL in archive.read(content) else None
+
+    return eventually(signed_record, "the nodes sign the end")
 
 
 def publish(client: Client, held: Announced) -> None:
