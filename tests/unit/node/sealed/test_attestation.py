@@ -25,6 +25,7 @@ from quorate_record.formats import archive
 from quorate_record.formats.ballots import Board
 from quorate_record.formats.signed_messages import Head
 from quorate_record.formats.tally import Opening
+from quorate_record.write_in_review import QuestionReview, write_review
 from quorate_replication import Elections, Outcome, Replica
 from quorate_replication.state.ballot_box.sealed import Restored, SealedBox
 from quorate_replication.state.commands.sealed_audit import history_of
@@ -453,6 +454,40 @@ def test_the_final_statement_is_signed_until_a_majority_has() -> None:
     del _sealed(state).attested[Attest.KIND_FINAL]
     assert not _advance_first_node(state).is_over
     assert _pending_kinds(state) == [Attest.KIND_FINAL]
+
+
+REVIEW = (QuestionReview("chair", (("zoe", "Zoe"),), b'{"counts":[1]}'),)
+OTHER_REVIEW = (REVIEW[0]._replace(result=b'{"counts":[0]}'),)
+
+
+@pytest.mark.parametrize("is_restored", [False, True])
+@pytest.mark.parametrize(
+    ("recount", "annulled_because", "is_signed"),
+    [
+        ({"review": write_review(REVIEW).decode()}, "", True),
+        ({"review": write_review(OTHER_REVIEW).decode()}, "", False),
+        ({"error": "nobody wrote that"}, "", False),
+        ({"error": "nobody wrote that"}, "a wrong review", True),
+    ],
+)
+def test_a_node_recounts_a_review_before_it_signs_a_confirmation(
+    recount, annulled_because, is_signed, is_restored
+):
+    state = Replay().all()
+    del _sealed(state).attested[Attest.KIND_FINAL]
+    history_of(state, _sealed(state)).write_ins = REVIEW
+    state.sealed(E).annulled_because = annulled_because
+    if is_restored:
+        rows = len(state.audit_log)
+        resumed = Restored(rows, (), rows, is_held=False, registrar=b"", can_sign=True, escrow=b"")
+        _sealed(state).restored = resumed
+    documents = Mock(review_write_ins=AsyncMock(return_value=recount))
+
+    async def talk(first: Node, *_: Node) -> None:
+        await _election(first, documents).advance()
+
+    among_three(state, talk)
+    assert _pending_kinds(state) == [Attest.KIND_FINAL] * is_signed
 
 
 @pytest.mark.parametrize(
