@@ -174,6 +174,13 @@ MAKERS = {
             ("-complaints", "version 6 waits for complaints about its review"),
         )
     },
+    "version-6-no-groups": lambda: forge({}, by=electorates.WithElectorate, groups=()),
+    "version-6-elects-people": lambda: hold(
+        [
+            bylaws.ask("board", "plurality", elects_people=True),
+            bylaws.ask("caterer", "irv", elects_people=False),
+        ]
+    ),
 }
 INVALID = {
     "invalid-row-signed": lambda: forge(
