@@ -18,11 +18,11 @@ from quorate_counting.publishing.corrections import describe_effect
 from quorate_counting.publishing.verdict import brief_verdict, outcome_json
 from quorate_counting.questions import YES
 from quorate_counting.write_ins import with_new_names
-from quorate_proto.signing import merkle
 from quorate_record.audit.actions import SECOND_US, ElectionHistory
 from quorate_record.audit.blame import Coverage
 from quorate_record.audit.reader import Record
 from quorate_record.audit.report import Report, format_utc
+from quorate_record.audit.without_votes import wrong_fields
 from quorate_record.audit.write_ins import (
     apply_review,
     count_formatter,
@@ -30,7 +30,6 @@ from quorate_record.audit.write_ins import (
     take_review,
 )
 from quorate_record.formats import archive, ballots, tally
-from quorate_record.formats.definition import RULES_VERSION, Definition
 from quorate_record.formats.signed_messages import Head
 from quorate_record.formats.tally import Outcome
 
@@ -275,50 +274,29 @@ def _take_outcome(
             archive.OUTCOME, "is not signed for this copy by a majority of the nodes"
         )
         return
-    if differences := _differences_without_votes(record, outcome):
+    if differences := wrong_fields(record, outcome):
         what = f"was counted wrongly: {', '.join(differences)}"
         are_leaves_intact = all(record.has_intact_list(*key) for key in record.openings)
         report.add_finding(archive.OUTCOME, what, coverage.outcome if are_leaves_intact else ())
         return
 
-    results = list(_apply_casting_votes(record, outcome, history, report))
-    if history.write_ins:
-        results = take_review(record.definition, results, history.write_ins, report)
-        # Each node recounts the review before it signs a confirmation, but not an annulment.
-        is_confirmed = history.final_action is not None and history.final_action.what == "confirm"
-        report.is_unsigned = not (is_confirmed and coverage.final)
-    _report_results(record, history, results, report)
+    try:
+        results = list(_apply_casting_votes(record, outcome, history, report))
+        if history.write_ins:
+            results = take_review(record.definition, results, history.write_ins, report)
+        _report_results(record, history, results, report)
+    except (LookupError, ValueError):  # wording a result assumes that a count has made it
+        report.add_finding(archive.OUTCOME, "or its review has a result that no count can give")
+        report.results.clear()
+        report.outcomes.clear()
+        return
+    # Each node recounts a review before it signs a confirmation, but not before an annulment.
+    is_confirmed = history.final_action is not None and history.final_action.what == "confirm"
+    report.is_unsigned = bool(history.write_ins) and not (is_confirmed and coverage.final)
     vote_count = sum(map(len, record.leaves.values()))
     report.add_check("votes", vote_count, "not recounted, since this copy has only their hashes")
     for note in _outcome_notes(record, outcome):
         report.add_note(note)
-
-
-def _differences_without_votes(record: Record, outcome: Outcome) -> list[str]:
-    """Return the fields of an outcome that are wrong, as far as that shows without the votes."""
-    definition = record.definition
-    has_rules = definition.version >= RULES_VERSION
-    leaves = {leaf for hashes in record.leaves.values() for leaf in hashes}
-    is_right_by_field = {
-        "electorate": outcome.electorate == (record.electorate() if has_rules else None),
-        "invalid": all(
-            merkle.leaf(entry) in leaves and isinstance(ballots.read_vote(definition, entry), str)
-            for entry in outcome.invalid
-        ),
-        "questions": _has_readable_results(definition, outcome),
-        "voted": outcome.voted == (record.voted() if has_rules else None),
-        "withheld": list(outcome.withheld) == record.withheld(),
-        "its encoding is not canonical": outcome.written == record.files[archive.OUTCOME],
-    }
-    return [name for name, is_right in is_right_by_field.items() if not is_right]
-
-
-def _has_readable_results(definition: Definition, outcome: Outcome) -> bool:
-    try:
-        tally.results(definition, outcome)
-    except ValueError:
-        return False
-    return True
 
 
 def _apply_casting_votes(

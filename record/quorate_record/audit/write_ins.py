@@ -12,6 +12,7 @@ from quorate_counting.result import Result, WriteIns
 from quorate_counting.write_ins import CountInput, count_excess, list_spellings, with_new_names
 from quorate_proto.signing.encoding import from_json
 from quorate_record.audit.report import Report, ReviewedSpelling
+from quorate_record.audit.without_votes import read_result
 from quorate_record.formats import archive, tally
 from quorate_record.formats.definition import Definition
 from quorate_record.resemblance import count_unlike, find_look_alikes, find_unlike
@@ -53,7 +54,7 @@ def take_review(
     questions = {question.id: question for question in definition.questions if question.write_ins}
     try:
         reviewed = {
-            entry.question: Result.from_json(questions[entry.question], from_json(entry.result))
+            entry.question: read_result(questions[entry.question], from_json(entry.result))
             for entry in review
         }
     except (KeyError, ValueError):

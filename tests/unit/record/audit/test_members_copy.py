@@ -256,6 +256,24 @@ def test_nodes_answer_for_the_fields_that_need_no_votes(field, value):
 
 @pytest.mark.long
 @pytest.mark.parametrize(
+    "fields", [{"counts": [1]}, {"counts": [1] * 9}, {"elected": [9]}, {"decision": "runoff"}]
+)
+def test_a_signed_result_that_no_count_can_give_is_a_finding(fields):
+    def first_is_changed(election):
+        first, *others = election.counted.questions
+        return {"questions": ({**first, **fields}, *others)}
+
+    report = members_report(forge({"count": counts(first_is_changed)}))
+    assert ([finding.where for finding in report.findings], report.results) == (
+        [archive.OUTCOME],
+        [],
+    )
+    review = written_in.invalid("", written_in.changes_result(**fields))
+    assert not members_report(review.record()).is_good
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
     "name", ["an invented copy", "late losses", "a casting vote without a tie"]
 )
 def test_other_forgeries_get_the_findings_of_the_full_record(name):
