@@ -100,6 +100,11 @@ class Client:
         """Whether the cluster is a lab, in which everybody is an officer."""
         return self._client.is_lab
 
+    @property
+    def profile(self) -> Profile:
+        """The cluster's profile."""
+        return self._client.profile
+
     def close(self) -> None:
         """Close every connection and the event loop."""
         if self._closed or has_broken_grpc():  # after a fork, both belong to the parent process

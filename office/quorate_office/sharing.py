@@ -24,7 +24,7 @@ from pathlib import Path
 from threading import Event, Thread
 from typing import NamedTuple
 
-from quorate_client import LocalError, Profile, QuorateError
+from quorate_client import Client, LocalError, Profile, QuorateError
 from quorate_client.errors import local_error
 from quorate_client.files.io import read_file, write_file, writing
 from quorate_common import age
@@ -57,9 +57,8 @@ from quorate_office.store.replication.office_key import (
     parse_key,
 )
 from quorate_office.store.replication.replica import Amendment, no_office
-from quorate_office.store.schema import MIGRATIONS, TABLES
+from quorate_office.store.schema import MIGRATIONS, RESCUED, TABLES
 from quorate_office.store.schema.documents import SETTINGS_FILE
-from quorate_office.store.schema.electorates import ELECTORATES, KEEP_SECRET
 from quorate_office.store.schema.members import CODES
 from quorate_proto.v1.store_pb2 import ReadRecordsResponse
 
@@ -93,6 +92,7 @@ __all__ = [
     "refresh",
     "retrying",
     "share",
+    "share_for_kept_key",
     "share_if_new",
     "status",
     "unshared_lists",
@@ -249,6 +249,23 @@ def share_if_new(folder: Path, cluster: Path) -> None:
     _share_if_due(folder, cluster)
 
 
+def share_for_kept_key(client: Client, folder: Path) -> None:
+    """Share a hosted desk's folder before it makes a key, unless the cluster has another office."""
+    ca_file = client.profile.ca_file
+    cluster = connection_of(folder).followed or (ca_file.parent if ca_file else None)
+    if cluster is not None and not is_shared(folder):
+        _share_unless_taken(folder, cluster)
+
+
+def _share_unless_taken(folder: Path, cluster: Path) -> None:
+    try:
+        share(folder, cluster)
+    except LocalError as error:
+        if getattr(error.args[0], "code", "") != "share-exists":
+            raise
+        log.warning("this desk is not shared: %s", error)
+
+
 def mark_if_new(folder: Path) -> None:
     """Have a folder without data shared when its desk starts, even if it gets accounts first."""
     data_files = (STORE_FILE, CODES_FILE, SETTINGS_FILE, _ACCOUNTS_FILE)
@@ -314,7 +331,7 @@ def choose_copy(folder: Path, *, own: bool) -> Status:
     """Replace the cluster's store by a diverged copy, or the reverse, and put it into service.
 
     The roll stays as it is. So a code that only the cluster's store had is kept, if it is valid.
-    So are the secrets of electorates, from either.
+    So are the rows of the `RESCUED` tables, from either.
     """
     with Store(folder) as store:
         _require_key(folder)
@@ -332,10 +349,11 @@ def _resolve_divergence(store: Store, *, own: bool) -> None:
     # The cluster's rows are read before they are replaced. `choose` itself rescues this copy's.
     replica = store.replica() if own else None
     discarded_codes = replica.read_rows(CODES) if replica else []
-    discarded_secrets = replica.read_rows(ELECTORATES) if replica else []
+    discarded_rows = {table: replica.read_rows(table) for table in RESCUED} if replica else {}
     retrying(lambda: store.choose(own=own))
-    for secret in discarded_secrets:
-        store.query(KEEP_SECRET, secret)
+    with store.transaction() as database:
+        for table, table_rows in discarded_rows.items():
+            database.executemany(RESCUED[table], table_rows)
     codes.offer([Letter(*entry) for _list, *entry in discarded_codes])
 
 
@@ -498,11 +516,9 @@ def _share_if_due(folder: Path, cluster: Path) -> None:
     if not marker.exists():
         return
     try:
-        share(folder, cluster)
-    except LocalError as error:
-        if getattr(error.args[0], "code", "") != "share-exists":
-            return
-        log.warning("this desk is not shared: %s", error)
+        _share_unless_taken(folder, cluster)
+    except LocalError:
+        return
     with writing(marker):
         marker.unlink(missing_ok=True)
 

@@ -120,7 +120,7 @@ def closed_election(client, a, b):
     sheet, there = KeySheet.of(announcing.make_key(client, setup, WORDS)), seen_at(b, setup)
     with pytest.raises(LocalError, match="made elsewhere"):
         announcing.announce(client, there, WORDS, makes_key=True)
-    setups.restore_key(there, sheet, WORDS)
+    setups.restore_key(client, there, sheet, WORDS)
     definition = announcing.announce(client, there, WORDS).definition
     vote_and_close(client, b, definition.title)
     return definition
@@ -231,7 +231,7 @@ def test_only_the_keys_that_were_given_up_are_deleted(client, desks, swept):
     assert swept(a) == [".words"]
     sheet = KeySheet.of(announcing.make_key(client, setup, WORDS))
     assert swept(a) == []
-    setups.restore_key(seen_at(a, setup), sheet, WORDS)
+    setups.restore_key(client, seen_at(a, setup), sheet, WORDS)
     assert client.put_meeting("dropped", MeetingTerms(b"d" * 16, "Meeting", ("members",)))
     secret.prepare(client, a, "dropped")
     foreign = ElectionKey.at(a, b"f" * 16).path

@@ -347,8 +347,8 @@ def test_a_secret_vote_is_counted_when_the_desks_server_dies(
     officer.way.node = "n2"
     officer.open("/meeting/secret?name=agm")
     officer.press("Set up secret votes")
-    [(_, form, _)] = [each for each in officer.page.buttons if each[0] == "Save the backup"]
-    backup = officer.confirm(form.action, fields := form.filled({})).content
+    [(_, form, _)] = [each for each in officer.page.buttons if each[0] == "Save the spare"]
+    spare = officer.confirm(form.action, form.filled({})).content
     officer.open(CHAIR)
     officer.press("Begin the meeting")
     for name in list(MEMBERS)[:5]:
@@ -374,8 +374,8 @@ def test_a_secret_vote_is_counted_when_the_desks_server_dies(
     officer.close_vote()
     restored = officer.browser.post(
         "/meeting/secret/restore",
-        data={"name": "agm", "passphrase": fields["words"]},
-        files={"backup": ("agm.secret", backup)},
+        data={"name": "agm"},
+        files={"backup": ("agm.secret", spare)},
     )
     assert "can now hold secret votes" in restored.text
     eventually(lambda: "Adopted" in officer.open(CHAIR), "n1 counts", PATIENCE_S)
@@ -385,10 +385,10 @@ def test_a_secret_vote_is_counted_when_the_desks_server_dies(
     officer.open("/draft/new?template=person")  # and an election opens on the two that are left
     fields = {"title": "Chair", "q0.text": "Who?", "q0.choices": "Ann\nBen", "groups": "members"}
     officer.press("Save and check", fields)
-    [(_, form, _)] = [each for each in officer.page.buttons if each[0] == "Save the backup"]
-    officer.confirm(form.action, fields := form.filled({})).raise_for_status()
-    officer.follow("Continue")
-    officer.press("Open the election", {"passphrase": fields["suggested"]})
+    [(_, form, _)] = [each for each in officer.page.buttons if each[0].startswith("Save the spare")]
+    officer.confirm(form.action, form.filled({})).raise_for_status()
+    officer.open(officer.url)
+    officer.press("Open the election")
     eventually(lambda: "Invite the members" in officer.open(officer.url), "it opens", PATIENCE_S)
     servers.replace("n2")
     assert codes[-1] in (servers["n2"].files / FILES / "letters.csv").read_text()

@@ -60,7 +60,7 @@ def officer(club):
         olga.press("Create the meeting", {"title": "AGM"})
         olga.open("/meeting/secret?name=agm")
         olga.press("Set up secret votes")
-        [(_, form, _)] = [each for each in olga.page.buttons if each[0] == "Save the backup"]
+        [(_, form, _)] = [each for each in olga.page.buttons if each[0] == "Save the spare"]
         olga.confirm(form.action, form.filled({})).raise_for_status()
         yield olga
 

@@ -145,6 +145,11 @@ class ClientBase:
         await self.close()
 
     @property
+    def profile(self) -> Profile:
+        """The cluster's profile."""
+        return self._profile
+
+    @property
     def is_lab(self) -> bool:
         """Whether the cluster is a lab, in which everybody is an officer."""
         return self._profile.lab

@@ -42,7 +42,7 @@ from quorate_office.roll.electorates.writing import Candidate, Progress
 from quorate_office.roll.shares.units import settled_unit
 from quorate_office.sealed import announcing, setups
 from quorate_office.sealed.actions import await_signatures
-from quorate_office.sealed.election_key import ElectionKey, unlock_file
+from quorate_office.sealed.election_key import ElectionKey
 from quorate_office.sealed.set_definitions import (
     SetDefinitions,
     read_definitions,
@@ -69,9 +69,9 @@ def make_key(client: Client, setup: SetupFolder, passphrase: str) -> KeyFile:
     with setup.locked():
         reviewed = set_drafts.review(client, setup)
         reviewed.require_no_problem()
-        backup = _make_key(client, setup, reviewed.written, passphrase).read()
-    unlock_file(backup, passphrase)  # somebody else may have made it, with other words
-    return backup
+        key = _make_key(client, setup, reviewed.written, passphrase)
+        key.private_keys(passphrase)  # somebody else may have made it, with other words
+        return key.read()
 
 
 def _make_key(
@@ -105,7 +105,7 @@ def announce(  # noqa: PLR0913 - the officer's answers
                 if makes_key:
                     _make_key(client, setup, written, passphrase)
                 setups.forget_former_set(client, setup)
-                key = announcing.saved_key(setup)
+                key = announcing.saved_key(client, setup)
             result = _put_set(client, setup, written, key, passphrase, progress)
             if result.outcome != ActionOutcome.DONE:
                 return result
@@ -124,7 +124,7 @@ def _put_set(  # noqa: PLR0913, PLR0917 - a draft, and its key
     folder = setup.file.parent
     codes = setup.codes()
     key_file = None if key is None else key.read()
-    set_keys = None if key_file is None else unlock_file(key_file, passphrase)
+    set_keys = None if key is None else key.private_keys(passphrase)
     if written.definition.uses_weights:
         settled_unit(codes)  # raises while the unit of the members' shares is being changed
     write_attachments(folder, written.attachments)

@@ -8,6 +8,7 @@ Rule 2. An election's key goes when the result is confirmed, annulled or deleted
 Rule 3. The key of a discarded draft or a deleted meeting goes when the store says so, unless a
         restore has brought the election or the meeting back.
 Rule 4. A suggested passphrase goes with its key, or when any desk has made its draft's key.
+        A kept one goes when its key is due, also if no desk has that key any more.
 Rule 5. A restore annuls open elections, and may be a drill. So a shared folder keeps its keys until
         an officer has put it into service.
 Rule 6. An electorate's secret goes with its ballots, which a retention period may have deleted.
@@ -26,6 +27,7 @@ from quorate_office.roll.credentials import codes_in
 from quorate_office.roll.electorates.upkeep import delete_spent_secrets
 from quorate_office.sealed.election_files import FILE_SUFFIX
 from quorate_office.sealed.election_key import ElectionKey, stored_ids
+from quorate_office.sealed.kept_passphrases import kept_ids
 from quorate_office.sealed.key_holder import is_key_spent
 from quorate_office.sealed.key_records import abandoned_ids
 from quorate_office.sealed.passphrase import forget_passphrases, has_passphrases
@@ -69,7 +71,7 @@ class KeySweeper:
                 delete_spent_secrets(client, codes_in(self._folder))
 
     def _sweep_keys(self) -> None:
-        local_ids = stored_ids(self._folder)
+        local_ids = stored_ids(self._folder) | kept_ids(self._folder)
         if not local_ids or sharing.status(self._folder).state not in _IN_SERVICE:
             return
         abandoned = abandoned_ids(self._folder) & local_ids  # before the cluster's lists are read

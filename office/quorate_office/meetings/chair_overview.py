@@ -7,7 +7,7 @@ from pathlib import Path
 from quorate_client import Client, Meeting, MeetingState, MeetingVote
 from quorate_common.messages import Message
 from quorate_office.meetings import exclusions, weighting
-from quorate_office.meetings.meeting_key import lacks_backup, needs_key
+from quorate_office.meetings.meeting_key import is_kept, lacks_backup, needs_key
 from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.proxy_requests import count_outdated, count_waiting, standing_requests
 from quorate_office.meetings.votes import is_unopened
@@ -44,6 +44,7 @@ class ChairOverview:
     outdated_instructions: Mapping[str, int]
     waiting_requests: int
     needs_key: bool
+    is_key_kept: bool
     lacks_backup: bool
 
 
@@ -90,6 +91,7 @@ def read_chair_overview(
         outdated_instructions=outdated,
         waiting_requests=count_waiting(with_numbers, requests),
         needs_key=needs_key(folder, meeting.terms),
+        is_key_kept=is_kept(folder, meeting.terms),
         lacks_backup=lacks_backup(folder, meeting.terms),
     )
 

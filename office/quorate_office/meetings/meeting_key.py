@@ -8,6 +8,9 @@ Rule 1: on this machine only its file mode protects the key, so that a vote need
 Rule 2: its backup is encrypted under six words. Restoring it lets another machine take over.
         The desk keeps the backup that it made or restored, so one passphrase fits every copy.
 Rule 3: the charter is set once. Tellers make their keys on the trustee's page, through the relay.
+Rule 4: a hosted desk makes a kept key, to which rules 1 and 2 do not apply. It lies here under the
+        store's passphrase, and its only backup is the spare: the same file. So no officer can get
+        it under words of their choice.
 """
 
 from collections.abc import Generator, Sequence
@@ -31,8 +34,9 @@ from quorate_office.sealed.election_key import (
     unlock_file,
     with_passphrase,
 )
+from quorate_office.sealed.kept_passphrases import keeps_passphrases, kept_passphrase
 from quorate_office.sealed.passphrase import forget_passphrases
-from quorate_office.sharing import is_shared
+from quorate_office.sharing import is_shared, share_for_kept_key
 from quorate_office.store.database import Store
 from quorate_office.store.released import Documents
 from quorate_office.store.schema.documents import TELLERS
@@ -70,10 +74,15 @@ def needs_key(folder: Path, terms: MeetingTerms) -> bool:
     return bool(terms.charter) and not key.holds(charter_of(terms).chair)
 
 
+def is_kept(folder: Path, terms: MeetingTerms) -> bool:
+    """Return whether the store has the passphrase of the meeting's key, which may be elsewhere."""
+    return bool(terms.charter) and bool(kept_passphrase(folder, charter_of(terms).chair))
+
+
 @contextmanager
 def unlock(folder: Path, terms: MeetingTerms) -> Generator[TrusteeSession]:
     """Yield the meeting's private keys. Raises LocalError."""
-    with _require_key(folder, terms).unlock("") as session:
+    with _require_key(folder, terms).unlock() as session:
         yield session
 
 
@@ -105,7 +114,12 @@ def prepare(client: Client, folder: Path, meeting: str) -> Charter:
             names=waiting,
         )
     key = ElectionKey.at(folder, terms.meeting_id)
-    key.create(Draft(terms.meeting_id, meeting, (client.officer_name(),)), "")
+    draft = Draft(terms.meeting_id, meeting, (client.officer_name(),))
+    if keeps_passphrases(client):
+        share_for_kept_key(client, folder)
+        key.create_kept(draft)
+    else:
+        key.create(draft, "")
     chair = key.read().trustee
     trustees = tuple(teller.keys for teller in invited if teller.keys) or (chair,)
     charter = client.make_charter(terms.meeting_id, chair.signing_key, trustees)
@@ -119,9 +133,12 @@ def prepare(client: Client, folder: Path, meeting: str) -> Charter:
 def key_backup(folder: Path, terms: MeetingTerms, words: str = "") -> tuple[bytes, str]:
     """Return a backup of the key, and the six words that it is encrypted under. Raises LocalError.
 
-    Without `words`, new ones are drawn.
+    Without `words`, new ones are drawn. A kept key's backup is its spare, which has no words.
     """
-    backup, words = with_passphrase(_require_key(folder, terms).read(), words)
+    key = _require_key(folder, terms)
+    if key.is_kept:
+        return key.read().written, ""
+    backup, words = with_passphrase(key.read(), words)
     return backup.written, words
 
 
@@ -139,10 +156,11 @@ def lacks_backup(folder: Path, terms: MeetingTerms) -> bool:
 
 def keep_backup(folder: Path, terms: MeetingTerms, words: str) -> KeyFile:
     """Return the kept backup, which is made if there is none. Raises LocalError for other words."""
-    check_passphrase(words)
-    if existing := kept_backup(folder, terms):
-        unlock_file(existing, words)
-        return existing
+    if not is_kept(folder, terms):
+        check_passphrase(words)
+        if existing := kept_backup(folder, terms):
+            unlock_file(existing, words)
+            return existing
     backup, _ = key_backup(folder, terms, words)
     write_file(_backup_file(folder, terms), backup)
     forget_passphrases(folder, terms.meeting_id.hex())
@@ -164,10 +182,11 @@ def _backup_file(folder: Path, terms: MeetingTerms) -> Path:
 def restore_key(folder: Path, terms: MeetingTerms, backup: bytes, words: str) -> None:
     """Put the meeting's key on this machine, from its file or its sheet. Raises LocalError."""
     wanted = WantedKey(terms.meeting_id, charter_of(terms).chair, terms.title, "chair")
-    file, seed = unlock_backup(parse_backup(backup), wanted, words)
+    kept = kept_passphrase(folder, wanted.signing_key)
+    file, seed = unlock_backup(parse_backup(backup), wanted, kept or words)
     key = ElectionKey.at(folder, terms.meeting_id)
     key.make_folder(is_restore=True)
-    key.write(relocked(file, seed, "").written)
+    key.write(relocked(file, seed, kept).written)
     write_file(_backup_file(folder, terms), file.written)
 
 

@@ -34,6 +34,7 @@ from quorate_office.meetings.meeting_key import (
     Teller,
     charter_of,
     invite_tellers,
+    is_kept,
     kept_backup,
     key_backup,
     list_tellers,
@@ -45,6 +46,7 @@ from quorate_office.meetings.meeting_key import (
 )
 from quorate_office.meetings.write_ins import votes_awaiting_review
 from quorate_office.sealed import actions, key_holder
+from quorate_office.sealed.election_key import ElectionKey
 from quorate_record.formats.charter import Charter, sign_as_chair
 from quorate_record.meetings import MeetingTerms
 from quorate_record.trustees.session import TrusteeSession
@@ -57,6 +59,7 @@ __all__ = [
     "finish",
     "invite_tellers",
     "is_finished",
+    "is_kept",
     "key_backup",
     "list_tellers",
     "needs_key",
@@ -96,12 +99,15 @@ class KeyStatus:
     Attributes:
         charter: None until secret votes are set up.
         tellers: the invited tellers, with their secret links.
+        is_kept: whether the store has the key's passphrase, so that its backup is a spare.
         is_finished: whether the meeting has ended, and all of its secret votes are final.
     """
 
     charter: Charter | None
     tellers: Sequence[Teller] = field(repr=False)
     needs_key: bool
+    is_kept: bool
+    is_passphrase_lost: bool
     has_backup: bool
     is_finished: bool
 
@@ -113,6 +119,8 @@ def read_key_status(client: Client, folder: Path, meeting: Meeting) -> KeyStatus
         charter=charter_of(terms) if terms.charter else None,
         tellers=list_tellers(client, folder, terms),
         needs_key=needs_key(folder, terms),
+        is_kept=is_kept(folder, terms),
+        is_passphrase_lost=ElectionKey.at(folder, terms.meeting_id).is_passphrase_lost,
         has_backup=kept_backup(folder, terms) is not None,
         is_finished=meeting.state == MeetingState.ENDED and is_finished(client, meeting),
     )

@@ -39,7 +39,8 @@ from quorate_office.roll.electorates.writing import Progress
 from quorate_office.roll.voter_counts import count_voters, count_weights, require_spelled_groups
 from quorate_office.sealed import setups
 from quorate_office.sealed.actions import await_signatures
-from quorate_office.sealed.election_key import ElectionKey, unlock_file
+from quorate_office.sealed.election_key import ElectionKey
+from quorate_office.sealed.kept_passphrases import keeps_passphrases
 from quorate_office.sealed.passphrase import forget_passphrases
 from quorate_office.sealed.setup_folder import SetupFolder, Step, missing_keys, setup_status
 from quorate_office.sealed.signers import receipt_key_warnings
@@ -106,7 +107,7 @@ def announce(  # noqa: PLR0913 - the officer's answers
             if makes_key:
                 key = create_key(client, setup, held_election, passphrase)
             else:
-                key = saved_key(setup)
+                key = saved_key(client, setup)
             with key.unlock(passphrase) as officer:
                 definition = _freeze(client, setup, held_election, officer, progress)
                 accepts, checked = sign(officer, definition)
@@ -164,9 +165,9 @@ def make_key(client: Client, setup: SetupFolder, passphrase: str) -> KeyFile:
         _, held_election = _check(client, setup)
         if held_election is None:
             raise local_error(f"{setup.file}: its trustees make the keys", code="key-not-held")
-        backup = create_key(client, setup, held_election, passphrase).read()
-    unlock_file(backup, passphrase)  # somebody else may have made it, with other words
-    return backup
+        key = create_key(client, setup, held_election, passphrase)
+        key.private_keys(passphrase)  # somebody else may have made it, with other words
+        return key.read()
 
 
 def freeze(
@@ -375,19 +376,24 @@ def _names_other_voters(
 def create_key(
     client: Client, setup: SetupFolder, written: WrittenElection, passphrase: str
 ) -> ElectionKey:
-    """Return the officer's key. It is made under `passphrase` if there is none yet."""
-    _refuse_second_key(setup)
+    """Return the officer's key. If there is none yet, it is made as a kept key or under words."""
+    _require_usable_key(client, setup)
     if (frozen := setup.definition()) is not None:
         return ElectionKey.at(setup.file.parent, frozen.election_id)
     draft, _ = setup.write_draft(written.name, (client.officer_name(),))
     key = ElectionKey.at(setup.file.parent, draft.election_id)
-    key.create(draft, passphrase)
+    if keeps_passphrases(client):
+        key.create_kept(draft)
+    else:
+        key.create(draft, passphrase)
     setup.put(setup.own_keys_file, PublicKeys(draft.election_id, key.read().trustee).written)
     forget_passphrases(setup.file.parent, setup.file.name)
     return key
 
 
-def _refuse_second_key(setup: SetupFolder) -> None:
+def _require_usable_key(client: Client, setup: SetupFolder) -> None:
+    """Raise LocalError if the setup has a key that this desk lacks, or may not use."""
+    setups.refuse_typed_key(client, setup)
     if setups.lacks_key(setup):
         raise local_error(
             f"{setup.file}: its key was made elsewhere; restore it on the draft's page at the "
@@ -396,9 +402,9 @@ def _refuse_second_key(setup: SetupFolder) -> None:
         )
 
 
-def saved_key(setup: SetupFolder) -> ElectionKey:
+def saved_key(client: Client, setup: SetupFolder) -> ElectionKey:
     """Return the officer's key, which must have been made already."""
-    _refuse_second_key(setup)
+    _require_usable_key(client, setup)
     if (key := setups.key_of(setup)) is None:
         raise local_error(f"{setup.file}: save the backup first", code="key-unsaved")
     forget_passphrases(setup.file.parent, setup.file.name)  # `make_key` may have been killed

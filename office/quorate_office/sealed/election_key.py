@@ -7,6 +7,9 @@ signed and opened, so that it never opens two different lists of ballots.
 
 A key that was made without a passphrase has the empty one. At a hosted desk, `keys/ID.maker` names
 the officer who made or restored the key.
+
+A key is *kept* if the store has its passphrase: see `kept_passphrases`. That one then takes the
+place of any typed words. The empty file `keys/ID.kept` tells its loss from a key with typed words.
 """
 
 import os
@@ -27,6 +30,12 @@ from quorate_common.files.pinning import DisplacedError
 from quorate_common.files.staging import PRIVATE_FOLDER
 from quorate_common.files.writing import sync_folder
 from quorate_office.folder_pins import FolderDisplacedError, pins_of
+from quorate_office.sealed.kept_passphrases import (
+    delete_kept_passphrases,
+    draw_passphrase,
+    kept_passphrase,
+    knows_every_opening,
+)
 from quorate_office.sealed.key_sheet import KeySheet
 from quorate_office.store.locks import is_shared
 from quorate_record.crypto.onion import SEED_BYTES
@@ -44,7 +53,7 @@ from quorate_record.trustees.session import (
 )
 
 FOLDER = "keys"
-_SUFFIXES = (".secret", ".backup", ".signed", ".maker")
+_SUFFIXES = (".secret", ".backup", ".signed", ".maker", ".kept")
 MIN_PASSPHRASE_LETTERS = 18
 """As in six of the shortest words. The key file's encryption ignores all but a to z."""
 
@@ -129,6 +138,45 @@ class ElectionKey:
             return True
 
     @property
+    def is_tracked(self) -> bool:
+        """Whether the store knows what every copy of the key has opened. Raises LocalError."""
+        return knows_every_opening(self.folder, self.read().trustee.signing_key)
+
+    @property
+    def is_kept(self) -> bool:
+        """Whether the key is here, and the store has its passphrase. Raises LocalError."""
+        try:
+            signing_key = self.read().trustee.signing_key
+        except LocalError:
+            return False
+        return self.has_passphrase_for(signing_key)
+
+    @property
+    def is_passphrase_lost(self) -> bool:
+        """Whether the key was kept, and the store has lost its passphrase. Raises LocalError."""
+        return self._kept_mark.exists() and self.exists and not self.is_kept
+
+    @property
+    def _kept_mark(self) -> Path:
+        return self.path.with_suffix(".kept")
+
+    def has_passphrase_for(self, signing_key: bytes) -> bool:
+        """Return whether the store has the passphrase of a key, which need not be here."""
+        return bool(kept_passphrase(self.folder, signing_key))
+
+    def needs_words(self, backup: Backup | None = None) -> bool:
+        """Return whether somebody must type the passphrase of the key's file, or of `backup`.
+
+        Raises LocalError, also if the key is missing.
+        """
+        file = backup or self.read()
+        if not isinstance(file, KeyFile):
+            return True
+        if self.has_passphrase_for(file.trustee.signing_key):
+            return False
+        return not self.is_passphrase_lost and file.has_passphrase()
+
+    @property
     def _maker_file(self) -> Path:
         return self.path.with_suffix(".maker")
 
@@ -143,6 +191,11 @@ class ElectionKey:
     def write(self, content: bytes) -> None:
         """Store the key, with the acting officer as its maker. Raises LocalError."""
         write_file(self.path, content)
+        if self.is_kept:
+            write_file(self._kept_mark, b"")
+        else:  # a key that lost a race for the meeting's charter may have left one
+            with writing(self._kept_mark):
+                self._kept_mark.unlink(missing_ok=True)
         if officer := acting_officer():
             write_file(self._maker_file, f"{datetime.now(UTC).isoformat()} {officer}".encode())
 
@@ -166,25 +219,51 @@ class ElectionKey:
                 file = KeyFile.lock(seed, draft.election_id, draft.title, name, passphrase)
                 self.write(file.written)
 
+    def create_kept(self, draft: Draft) -> None:
+        """Make a kept key, unless it exists. It replaces any other. Raises LocalError."""
+        with self._signing_log() as signing_log:
+            if self.is_kept:
+                return
+            seed = secrets.token_bytes(SEED_BYTES)
+            [name] = draft.trustees
+            signing_key = derive_keys(seed, draft.election_id).public(name).signing_key
+            passphrase = draw_passphrase(self.folder, draft.election_id, signing_key)
+            signing_log.record_once(MADE, b"")
+            file = KeyFile.lock(seed, draft.election_id, draft.title, name, passphrase)
+            self.write(file.written)
+
     def holds(self, signing_key: bytes) -> bool:
         """Return whether the file is there, can be read, and has this key."""
         with suppress(LocalError):
             return self.read().trustee.signing_key == signing_key
         return False
 
-    def restore(self, backup: Backup, wanted: WantedKey, passphrase: str) -> None:
+    def restore(self, backup: Backup, wanted: WantedKey, passphrase: str = "") -> None:
         """Put a backup in place, if it has the wanted key and unlocks. Raises LocalError."""
+        passphrase = kept_passphrase(self.folder, wanted.signing_key) or passphrase
         file, _ = unlock_backup(backup, wanted, passphrase)
         self.make_folder(is_restore=True)
         with self._signing_log():
             self.write(file.written)
 
+    def private_keys(self, passphrase: str = "") -> TrusteeKeys:
+        """Return the file's private keys. To sign or decrypt, use `unlock`. Raises LocalError."""
+        file = self.read()
+        kept = kept_passphrase(self.folder, file.trustee.signing_key)
+        if not kept and self._kept_mark.exists():
+            raise local_error(
+                "the desk's data has lost the passphrase of this key, so it opens nothing; ask "
+                "the operator for a newer backup, or annul the vote and hold it again",
+                code="passphrase-lost",
+            )
+        return unlock_file(file, kept or passphrase)
+
     @contextmanager
-    def unlock(self, passphrase: str) -> Generator[TrusteeSession]:
+    def unlock(self, passphrase: str = "") -> Generator[TrusteeSession]:
         """Yield the private keys, with the signing log locked. Raises LocalError."""
         file = self.read()
         with self._signing_log() as signing_log:
-            keys = unlock_file(file, passphrase)
+            keys = self.private_keys(passphrase)
             if self.part_id:
                 part_log = signing_log.section(self.part_id.hex())
                 yield TrusteeSession(derive_keys(keys.seed, self.part_id), self.part_id, part_log)
@@ -192,11 +271,16 @@ class ElectionKey:
                 yield TrusteeSession(keys, file.election_id, signing_log)
 
     def delete(self) -> bool:
-        """Delete the key and all beside it. Return whether there was a key. Raises LocalError."""
+        """Delete a spent key, all beside it, and any kept passphrase. Raises LocalError.
+
+        Returns whether there was a key.
+        """
         existed = self.exists
         with writing(self.path):
             for suffix in _SUFFIXES:
                 self.path.with_suffix(suffix).unlink(missing_ok=True)
+        with suppress(LocalError):  # the desks' job tries again
+            delete_kept_passphrases(self.folder, [bytes.fromhex(self.path.stem)])
         return existed
 
     def make_folder(self, *, is_restore: bool = False) -> None:

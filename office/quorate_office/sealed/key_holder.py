@@ -141,7 +141,8 @@ def open_and_publish(  # noqa: PLR0913 - the officer's answers
             folders = [key.folder]
             if is_shared(folder):  # the other desks must learn which ballots were opened
                 folders.append(folder)
-            open_ballots(client, folders, election, trustee, never_opened=never_opened)
+            is_first = never_opened or key.is_tracked  # then `record_opening` decides
+            open_ballots(client, folders, election, trustee, never_opened=is_first)
     progress(2, COUNT_STEPS)
     return check_and_publish(client, election)
 

@@ -42,6 +42,7 @@ from quorate_office.roll.electorates.secret import stored_ids
 from quorate_office.roll.electorates.writing import abandon, is_written
 from quorate_office.roll.voter_counts import count_weights
 from quorate_office.sealed.election_key import Backup, ElectionKey, WantedKey, foreign_backup
+from quorate_office.sealed.kept_passphrases import keeps_passphrases, kept_passphrase
 from quorate_office.sealed.key_records import record_abandoned
 from quorate_office.sealed.passphrase import forget_passphrases
 from quorate_office.sealed.setup_folder import SetupFolder, delete_document, missing_keys
@@ -239,8 +240,33 @@ def lacks_key(setup: SetupFolder) -> bool:
     return setup.own_keys() is not None and key_of(setup) is None
 
 
-def restore_key(setup: SetupFolder, backup: Backup, passphrase: str) -> None:
+def has_kept_key(setup: SetupFolder) -> bool:
+    """Return whether the store has the passphrase of a setup's key, which may be elsewhere."""
+    if public_keys := setup.own_keys():
+        return bool(kept_passphrase(setup.file.parent, public_keys.trustee.signing_key))
+    key = key_of(setup)
+    return key is not None and key.is_kept
+
+
+def has_typed_key(client: Client, setup: SetupFolder) -> bool:
+    """Return whether a hosted desk must not use a setup's key, since an officer could open it."""
+    is_made = setup.own_keys() is not None or key_of(setup) is not None
+    return is_made and keeps_passphrases(client) and not has_kept_key(setup)
+
+
+def refuse_typed_key(client: Client, setup: SetupFolder) -> None:
+    """Raise LocalError if `has_typed_key`."""
+    if has_typed_key(client, setup):
+        raise local_error(
+            f"{setup.file}: this desk does not have the passphrase of its key; start again with a "
+            "new key",
+            code="key-typed",
+        )
+
+
+def restore_key(client: Client, setup: SetupFolder, backup: Backup, passphrase: str) -> None:
     """Put the officer's key for a setup in place, before the election is announced."""
+    refuse_typed_key(client, setup)
     public_keys = setup.own_keys()
     if public_keys is None:
         raise foreign_backup()

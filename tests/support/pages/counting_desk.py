@@ -124,13 +124,14 @@ class HostedOffice(ExitStack):
         self._send(page, "/districts/announce", {"sure": "yes"})
         eventually(lambda: "See the ballots" in self.ada.get(f"/election?name={name}").text, "open")
 
-    def announce_secret_ballot(self, name, group):
-        page = self._draft(name, group, {"sealed": "officer"})
-        passphrase = re.search('name="suggested" value="([^"]*)"', page.text)[1]
-        self._send(page, "/secret/backup", self.confirmed("/secret/backup")).raise_for_status()
-        page = self.ada.get(page.url)
-        self._send(page, "/secret/announce", {"passphrase": passphrase, "sure": "yes"})
+    def announce_secret_ballot(self, name, group, **settings):
+        """Announce a secret motion, and return its spare."""
+        page = self._draft(name, group, {"sealed": "officer"} | settings)
+        spare = self._send(page, "/secret/backup", self.confirmed("/secret/backup"))
+        spare.raise_for_status()
+        self._send(page, "/secret/announce")
         eventually(lambda: name in self._election_names(), "it is announced")
+        return spare.content
 
     def _draft(self, name, group, settings):
         page = self.ada.get("/draft/new?template=motion&options=all")

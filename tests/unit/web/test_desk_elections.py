@@ -21,6 +21,7 @@ from quorate_office.jobs import turnout
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
 from quorate_office.sealed import key_holder
+from quorate_office.sealed.election_key import unlock_file
 from quorate_office.store.database import STORE_FILE, Store
 from quorate_office.store.released import Documents
 from quorate_office.store.schema.documents import TURNOUT
@@ -404,7 +405,8 @@ def large(cluster, monkeypatch):
 
     cluster.elections["lunch"], file = LUNCH, Mock(unlock=unlock)
     election = Mock(definition=SimpleNamespace(classes=[SimpleNamespace(holders=5000)]))
-    monkeypatch.setattr(key_holder, "find_held", lambda *_: (election, Mock(read=lambda: file)))
+    key = Mock(private_keys=lambda words: unlock_file(file, words))
+    monkeypatch.setattr(key_holder, "find_held", lambda *_: (election, key))
     monkeypatch.setattr(progress, "AWAIT_S", 0)
 
 

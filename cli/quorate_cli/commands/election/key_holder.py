@@ -42,7 +42,6 @@ from quorate_office.sealed.restored import require_resumed
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_proto.signing.encoding import FieldReader, from_json
 from quorate_record.formats.definition import Definition, format_fingerprint, needs_weights
-from quorate_record.trustees.keystore import KeyFile
 
 _VOTING = {SealedStage.ANNOUNCED, SealedStage.READY, SealedStage.OPEN}
 
@@ -200,7 +199,7 @@ def get_passphrase(source: Path | None, key: ElectionKey | None) -> str:
     """Read the passphrase from `source`, or else ask for that of a key which exists already."""
     passphrase = read_passphrase(source)
     if not passphrase and key is not None:
-        return _ask_passphrase(key.read())
+        return _ask_passphrase(key, key.read())
     return passphrase
 
 
@@ -209,9 +208,9 @@ def read_passphrase(source: Path | None) -> str:
     return "" if source is None else prompts.read_line(source, "the key's passphrase")
 
 
-def _ask_passphrase(file: Backup) -> str:
-    """Ask for a key's passphrase, if it has one."""
-    if isinstance(file, KeyFile) and not file.has_passphrase():
+def _ask_passphrase(key: ElectionKey, file: Backup) -> str:
+    """Ask for the passphrase of a key's file or backup, if it needs one."""
+    if not key.needs_words(file):
         return ""
     if not prompts.in_terminal():
         raise typer.BadParameter("the key has a passphrase; give it with --words-from")
@@ -364,7 +363,9 @@ def _prepare_key(
             "election's file, or give a copy of the key with --key"
         )
     file = key.read() if backup is None else parse_backup(prompts.read_key_backup(backup))
-    passphrase = read_passphrase(words_from) or _ask_passphrase(file)
+    passphrase = ""
+    if not key.has_passphrase_for(wanted.signing_key):
+        passphrase = read_passphrase(words_from) or _ask_passphrase(key, file)
     if backup is not None:
         key.restore(file, wanted, passphrase)
     return passphrase

@@ -19,6 +19,7 @@ from quorate_cli.output import console
 from quorate_office.meetings import secret
 from quorate_office.meetings.meeting_key import Teller
 from quorate_office.sealed.election_key import parse_backup, read_backup
+from quorate_record.meetings import MeetingTerms
 
 
 @with_settings
@@ -79,10 +80,7 @@ def key(  # noqa: PLR0913 - one argument per option
             _print_links(settings, name, secret.invite_tellers(client, folder, name, tellers, site))
             return
         if restore is not None:
-            terms = client.get_meeting(name).terms
-            content = prompts.read_key_backup(restore)
-            parse_backup(content)  # report a typo before asking for the passphrase
-            secret.restore_key(folder, terms, content, words or _ask_passphrase())
+            _restore(folder, client.get_meeting(name).terms, restore, words)
         charter = secret.prepare(client, folder, name)
         terms = client.get_meeting(name).terms
         has_tellers = bool(secret.list_tellers(client, folder, terms))
@@ -110,12 +108,23 @@ def key(  # noqa: PLR0913 - one argument per option
         for kind, path in copies.items():
             document[kind] = str(path)
             lines.append(f"  {kind:13}{path}")
-        document["passphrase"] = None if words else passphrase
-        if not words:
+        document["passphrase"] = None
+        if not passphrase:
+            lines.append("It is a spare: the desk's store has its passphrase.")
+        elif not words:
+            document["passphrase"] = passphrase
             lines += [f"  passphrase   {passphrase}", "Write it down. It is not shown again."]
     elif is_here and restore is None:
         lines.append("Save a copy with --backup FILE, so that another machine can take over.")
     console.print_result(document, *lines, as_json=settings.json)
+
+
+def _restore(folder: Path, terms: MeetingTerms, backup: Path, words: str) -> None:
+    content = prompts.read_key_backup(backup)
+    parse_backup(content)  # report a typo before asking for the passphrase
+    if not words and not secret.is_kept(folder, terms):
+        words = _ask_passphrase()
+    secret.restore_key(folder, terms, content, words)
 
 
 def _print_links(settings: Settings, name: str, tellers: list[Teller]) -> None:

@@ -33,8 +33,7 @@ from quorate_office.store.replication.records import (
     Outgoing,
     digest_of_rows,
 )
-from quorate_office.store.schema import MIGRATIONS, TABLES, replica
-from quorate_office.store.schema.electorates import KEEP_SECRET
+from quorate_office.store.schema import MIGRATIONS, RESCUED, TABLES, replica
 from quorate_office.store.schema.table import Holds, Table
 from quorate_proto.store_limits import MAX_PART_BYTES
 from quorate_proto.v1 import store_pb2 as pb
@@ -157,9 +156,10 @@ class Replica:
 
     def _adopt(self, page: pb.ReadRecordsResponse, remote: Head) -> None:
         """Replace this copy by the cluster's, but keep the rows that must never be lost."""
-        # A key may decrypt only one set of ballots, and only its secret gives an election's codes.
-        openings = self._database.execute("SELECT * FROM openings").fetchall()
-        secrets = self._database.execute("SELECT * FROM electorates").fetchall()
+        rescued = {
+            insertion: self._database.execute(f"SELECT * FROM {table.name}").fetchall()  # noqa: S608
+            for table, insertion in RESCUED.items()
+        }
         try:
             self._replace_copy(page, remote)
         except MismatchError:
@@ -168,8 +168,8 @@ class Replica:
                 "the person who runs them, and use a desk that has the data"
             )
             raise local_error(problem, code="store-untrusted") from None
-        self._database.executemany("INSERT OR IGNORE INTO openings VALUES (?, ?)", openings)
-        self._database.executemany(KEEP_SECRET, secrets)
+        for insertion, own_rows in rescued.items():
+            self._database.executemany(insertion, own_rows)
 
     def read_rows(self, table: Table) -> list[rows.Row]:
         """Return a table's rows as the cluster has them, unverified. The copy stays as it is."""

@@ -41,6 +41,13 @@ TABLES = (
 )
 """A table follows those that its foreign keys name."""
 
+RESCUED = {
+    keys.OPENINGS: keys.KEEP_OPENING,  # a key may decrypt only one set of ballots
+    keys.KEPT_PASSPHRASES: keys.KEEP_PASSPHRASE,  # nobody else knows them
+    electorates.ELECTORATES: electorates.KEEP_SECRET,  # only its secret gives an election's codes
+}
+"""The tables whose rows are saved from a discarded copy, each with the statement that adds one."""
+
 
 def create_tables(database: sqlite3.Connection) -> None:
     """Create every table that is missing, as the newest version has it."""

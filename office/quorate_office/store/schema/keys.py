@@ -21,5 +21,23 @@ ABANDONED_KEYS = Table(
     key=("id",),
 )
 """The ids of discarded drafts and deleted meetings, of which the cluster keeps no other trace."""
+KEPT_PASSPHRASES = Table(
+    "kept_passphrases",
+    Holds.SECRET,
+    """
+    CREATE TABLE kept_passphrases (  -- see `kept_passphrases`
+        signing_key BLOB PRIMARY KEY,
+        id BLOB NOT NULL,          -- of the key's election, set or meeting
+        passphrase TEXT NOT NULL,  -- empty once it is deleted
+        cluster TEXT NOT NULL      -- the cluster's id at the time, which changes with a restore
+    );
+    """,
+    key=("signing_key",),
+)
+"""The passphrases of the keys that a hosted desk has made. Without one, its key opens nothing."""
 
-TABLES = (OPENINGS, ABANDONED_KEYS)
+KEEP_OPENING = "INSERT OR IGNORE INTO openings VALUES (?, ?)"
+KEEP_PASSPHRASE = """INSERT INTO kept_passphrases VALUES (?, ?, ?, ?) ON CONFLICT DO UPDATE
+    SET passphrase = excluded.passphrase WHERE passphrase = ''"""  # noqa: S105
+
+TABLES = (OPENINGS, ABANDONED_KEYS, KEPT_PASSPHRASES)

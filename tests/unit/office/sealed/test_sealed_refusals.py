@@ -153,7 +153,8 @@ def test_officer_makes_no_key_for_trustees_and_no_second_key(client, setup_with)
 
 
 def test_backup_is_not_restored_to_a_draft_without_a_key(setup_with):
-    assert refusal_code(setups.restore_key, setup_with(HELD), Mock(), "") == "backup-foreign"
+    without_key = setup_with(HELD)
+    assert refusal_code(setups.restore_key, Mock(), without_key, Mock(), "") == "backup-foreign"
 
 
 def test_announced_electorate_is_not_dropped(client, setup_with, monkeypatch):

@@ -70,9 +70,13 @@ from quorate_web.server.request import redirect
 class KeyState:
     """The state of the key that the officer holds. It decides what the opening form asks for."""
 
+    is_kept: bool
+    """Whether the store has its passphrase, so that its backup is a spare."""
     is_missing: bool = False
-    has_passphrase: bool = True
-    is_copy: bool = False
+    is_passphrase_lost: bool = False
+    needs_words: bool = False
+    needs_statement: bool = False
+    """Whether only the officer can know that no other copy has counted other ballots."""
 
 
 @dataclass(frozen=True)
@@ -288,7 +292,8 @@ async def _show_interrupted(
     key = None
     if election_set.terms.is_sealed:
         key_place = ElectionKey.find(ctx.desk.folder, election_set.terms.set_id)
-        key = await asyncio.to_thread(_read_key_state, key_place, is_needed=True)
+        signing_key = election_set.terms.signing_key
+        key = await asyncio.to_thread(_read_key_state, key_place, signing_key, is_needed=True)
     page = InterruptedSetPage(
         election_set=election_set,
         key=key,
@@ -433,18 +438,28 @@ def _key_state(
         return None
     if not status.needs_key and "extend" not in status.allowed:
         return None
-    key_id = election_set.terms.set_id if election_set else sealed.definition.election_id
-    return _read_key_state(ElectionKey.find(folder, key_id), is_needed=status.needs_key)
+    if election_set:
+        key_id = election_set.terms.set_id
+        signing_key = election_set.terms.signing_key
+    else:
+        key_id = sealed.definition.election_id
+        signing_key = sealed.definition.trustees[0].signing_key
+    key = ElectionKey.find(folder, key_id)
+    return _read_key_state(key, signing_key, is_needed=status.needs_key)
 
 
-def _read_key_state(key: ElectionKey, *, is_needed: bool) -> KeyState:
+def _read_key_state(key: ElectionKey, signing_key: bytes, *, is_needed: bool) -> KeyState:
+    is_kept = key.has_passphrase_for(signing_key)
     try:
-        key_file = key.read()
+        key.read()
     except LocalError:
-        return KeyState(is_missing=True)
+        return KeyState(is_kept, is_missing=True)
+    if key.is_passphrase_lost:
+        return KeyState(is_kept, is_passphrase_lost=True)
     if not is_needed:  # the page refreshes itself, and testing a passphrase is slow
-        return KeyState()
-    return KeyState(has_passphrase=key_file.has_passphrase(), is_copy=key.is_copy)
+        return KeyState(is_kept)
+    needs_statement = key.is_copy and not key.is_tracked
+    return KeyState(is_kept, needs_words=key.needs_words(), needs_statement=needs_statement)
 
 
 async def _runoff_offer(ctx: DeskContext, status: ElectionStatus) -> RunoffOffer | None:

@@ -1,7 +1,7 @@
 """Downloading the key of an election or a meeting, and uploading it again. No other view does so.
 
 At a hosted desk only the key's maker gets it. Their passkey confirms each download or printed
-sheet, and the account log records it first.
+sheet, and the account log records it first. A kept key leaves only as its spare, which is a file.
 """
 
 import asyncio
@@ -13,6 +13,7 @@ from starlette.responses import Response
 
 from quorate_office.sealed.election_files import file_for
 from quorate_office.sealed.election_key import ElectionKey
+from quorate_office.sealed.kept_passphrases import keeps_passphrases
 from quorate_office.sealed.key_backup import objection_to_saving
 from quorate_office.sealed.key_sheet import write_sheet
 from quorate_record.meetings import MeetingTerms
@@ -57,12 +58,15 @@ async def send_backup(  # noqa: PLR0913 - the key, and the page that asked for i
     """
     if refusal := await backup_refusal(ctx, key, terms):
         raise DeskError(refusal)
+    is_sheet = ctx.request.url.path.endswith("/sheet")
+    if is_sheet and await _is_spare(ctx, key):
+        raise DeskError(lazy("A spare cannot be printed. Save it as a file."))
     if ctx.desk.hosted:
         await ctx.request.app.state.confirm_key_download(ctx, title)
     key_file = await asyncio.to_thread(read)
     if not await asyncio.to_thread(key_file.has_passphrase):
         raise DeskError(NO_PASSPHRASE)
-    if ctx.request.url.path.endswith("/sheet"):
+    if is_sheet:
         sheet = write_sheet(
             key_file,
             terms.title if terms else title,
@@ -74,6 +78,13 @@ async def send_backup(  # noqa: PLR0913 - the key, and the page that asked for i
     file_name = file_for(Path(), title).with_suffix(".secret").name
     headers = {"Content-Disposition": f"attachment; filename*=UTF-8''{quote(file_name)}"}
     return Response(key_file.written, media_type="application/octet-stream", headers=headers)
+
+
+async def _is_spare(ctx: DeskContext, key: ElectionKey | None) -> bool:
+    """Return whether a key is a kept one. Without `key`, whether the next one will be."""
+    if key is None:
+        return await ctx.desk.run(keeps_passphrases)
+    return await asyncio.to_thread(lambda: key.is_kept)
 
 
 def sent_backup(ctx: DeskContext) -> bytes:

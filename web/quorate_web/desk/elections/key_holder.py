@@ -3,6 +3,9 @@
 The desk makes a key only as it sends the backup to the browser, and announces only with the
 passphrase, which no page shows once the key exists. So no election opens before its officer has
 both the backup and the words on paper. A set of secret ballots has one key, and the same pages.
+
+A hosted desk keeps the passphrase itself: see `kept_passphrases`. There one button saves the spare
+and then announces, and no page asks for words.
 """
 
 import asyncio
@@ -33,8 +36,10 @@ from quorate_office.roll.electorates.writing import Progress
 from quorate_office.sealed import announcing, key_holder, setups
 from quorate_office.sealed.election_files import load_setup
 from quorate_office.sealed.election_key import ElectionKey, parse_backup, unlock_file
+from quorate_office.sealed.kept_passphrases import keeps_passphrases
 from quorate_office.sealed.passphrase import suggest_passphrase
 from quorate_office.sealed.setup_folder import SetupFolder
+from quorate_office.sharing import share_for_kept_key
 from quorate_record.trustees.keystore import KeyFile
 from quorate_web.desk.elections import progress, sealed
 from quorate_web.desk.elections.drafts import count_groups, groups_left_out, read_file_voters
@@ -64,7 +69,7 @@ from quorate_web.server.page import Page
 from quorate_web.server.request import redirect
 
 _UNSAVED = FieldError("backup", lazy("Save the backup first."))
-_KEY_ERRORS = {"key-busy", "key-is-copy", "key-missing", "opening-too-early"}
+_KEY_ERRORS = {"key-busy", "key-is-copy", "key-missing", "opening-too-early", "passphrase-lost"}
 """The codes of errors that stop the count, but say nothing about the ballots."""
 
 
@@ -118,8 +123,12 @@ class SecretDraftPage(Page):
     has_key: bool
     lacks_key: bool
     """Whether the key was made, but at another desk."""
+    is_kept: bool
+    """Whether the store has the key's passphrase, or will have that of a new key."""
+    has_typed_key: bool
+    """Whether the key has a passphrase that this desk does not keep, and so cannot be used here."""
     suggested: str = field(repr=False)
-    """The passphrase for a new key. Empty once there is a key."""
+    """The passphrase for a new key, unless the desk keeps that. Empty once there is a key."""
     refusal: Text | None
     """Why this officer may not save the key."""
 
@@ -135,7 +144,8 @@ class KeyPage(Page):
     template = "desk/elections/election_key.html"
 
     name: str
-    has_passphrase: bool
+    is_kept: bool
+    needs_words: bool
     refusal: Text | None
     verdict: Text | None
     errors: Sequence[FieldError]
@@ -164,8 +174,12 @@ async def _show_draft(
     needs_new_key = key is None and not lacks_key
     if ctx.query("saved") and needs_new_key:
         errors = [_UNSAVED]
+    if needs_new_key:
+        is_kept = await ctx.desk.run(keeps_passphrases)
+    else:
+        is_kept = await asyncio.to_thread(setups.has_kept_key, setup)
     suggested = ""
-    if needs_new_key and not review.problem:
+    if needs_new_key and not is_kept and not review.problem:
         suggested = suggest_passphrase(ctx.desk.folder, file)
 
     summary_id = review.summary_id
@@ -190,6 +204,8 @@ async def _show_draft(
         is_interrupted=written.is_set and await was_interrupted(ctx, written.name),
         has_key=key is not None,
         lacks_key=lacks_key,
+        is_kept=is_kept,
+        has_typed_key=await ctx.desk.run(partial(setups.has_typed_key, setup=setup)),
         suggested=suggested,
         refusal=await backup_refusal(ctx, key),
         filled=ctx.filled,
@@ -242,7 +258,7 @@ def _draft_url(file: str) -> str:
 
 @desk_page
 async def save_backup(ctx: DeskContext) -> Response:
-    """Send a key's backup. A draft's key is made under the passphrase that its page shows."""
+    """Send a key's backup. A draft's key is made now, as a kept one or under the page's words."""
     if name := ctx.form.value("name"):
         held_key = await _find_key(ctx, name)
         back = f"/secret/key?{urlencode({'name': name})}"
@@ -254,8 +270,12 @@ async def save_backup(ctx: DeskContext) -> Response:
     make_key = set_announcing.make_key if written.is_set else announcing.make_key
 
     def make_or_read_key() -> KeyFile:
-        if passphrase:
-            with ctx.desk.connect() as client:
+        with ctx.desk.connect() as client:
+            setups.refuse_typed_key(client, setup)
+            if key is None and keeps_passphrases(client):
+                share_for_kept_key(client, ctx.desk.folder)
+                return make_key(client, setup, "")
+            if passphrase:
                 return make_key(client, setup, passphrase)
         if key is None:
             raise DeskError(lazy("That file is not there yet."))
@@ -286,7 +306,8 @@ async def announce(ctx: DeskContext) -> Response:
     try:
         result = await progress.run(ctx, job, announce_draft)
     except LocalError as error:
-        field_name = "passphrase" if setups.key_of(setup) else "backup"
+        has_words_field = setups.key_of(setup) is not None and "passphrase" in ctx.form
+        field_name = "passphrase" if has_words_field else "backup"
         return await _show_draft(ctx, file, 422, [FieldError(field_name, describe_error(error))])
     if isinstance(result, Response):
         return result
@@ -332,19 +353,21 @@ async def key_page(ctx: DeskContext) -> Response:
     name = ctx.form.value("name") or ctx.query("name")
     key = await _find_key(ctx, name)
     key_file = key.read()
+    is_kept = await asyncio.to_thread(lambda: key.is_kept or key.is_passphrase_lost)
     verdict = None
     errors = list[FieldError]()
-    if ctx.request.method == "POST":
+    if ctx.request.method == "POST" and not is_kept:
         try:
             await asyncio.to_thread(unlock_file, key_file, ctx.form.value("passphrase"))
             verdict = RIGHT_PASSPHRASE
         except LocalError as error:
             errors = [FieldError("passphrase", describe_error(error))]
-    has_passphrase = await asyncio.to_thread(key_file.has_passphrase)
+    needs_words = await asyncio.to_thread(key.needs_words)
     page = KeyPage(
         name=name,
-        has_passphrase=has_passphrase,
-        refusal=await backup_refusal(ctx, key) if has_passphrase else NO_PASSPHRASE,
+        is_kept=is_kept,
+        needs_words=needs_words,
+        refusal=await backup_refusal(ctx, key) if is_kept or needs_words else NO_PASSPHRASE,
         verdict=verdict,
         errors=errors,
     )
@@ -374,7 +397,7 @@ async def restore_for_draft(ctx: DeskContext) -> Response:
     setup, _ = load_setup(ctx.desk.folder, file)
     try:
         backup = parse_backup(sent_backup(ctx))
-        await asyncio.to_thread(setups.restore_key, setup, backup, passphrase)
+        await ctx.desk.run(lambda client: setups.restore_key(client, setup, backup, passphrase))
     except LocalError as error:
         return await _show_draft(ctx, file, 422, [FieldError("backup", describe_error(error))])
     return redirect("/secret", file=file)
@@ -398,7 +421,7 @@ async def open_ballots(ctx: DeskContext) -> Response:
             lambda client: key_holder.find_held(client, ctx.desk.folder, name)
         )
         if election.response.waits_for or election.stage == SealedStage.CLOSED:
-            await asyncio.to_thread(unlock_file, key.read(), passphrase)  # a typo starts no job
+            await asyncio.to_thread(key.private_keys, passphrase)  # a typo starts no job
         voters = sum(weight_class.holders for weight_class in election.definition.classes)
         job = progress.CountingJob(
             name,

@@ -53,7 +53,7 @@ class SecretVotesPage(MeetingPage):
     refusal: Text | None
     """The reason why this officer may not save a backup."""
     words: str = field(repr=False)
-    """The passphrase for the first backup. It is empty once that is saved."""
+    """The passphrase for the first backup. It is empty once that is saved, and for a kept key."""
 
 
 @desk_page
@@ -71,13 +71,10 @@ async def secret_votes(ctx: DeskContext) -> Response:
     if needs_first_backup and ctx.query("saved"):
         return back_to(ctx, PATH, "bad", [_UNSAVED])
 
-    page = SecretVotesPage(
-        meeting=meeting,
-        key=key,
-        refusal=refusal,
-        words=suggest_passphrase(folder, terms.meeting_id.hex()) if needs_first_backup else "",
-    )
-    return show(ctx, page)
+    words = ""
+    if needs_first_backup and not key.is_kept and not key.is_passphrase_lost:
+        words = suggest_passphrase(folder, terms.meeting_id.hex())
+    return show(ctx, SecretVotesPage(meeting=meeting, key=key, refusal=refusal, words=words))
 
 
 def _key_of(ctx: DeskContext, terms: MeetingTerms) -> ElectionKey:
@@ -111,7 +108,7 @@ async def invite_tellers(ctx: DeskContext) -> None:
 
 @meeting_action(PATH)
 async def save_backup(ctx: DeskContext) -> Response:
-    """Send the key, encrypted under the words that the page shows or once showed."""
+    """Send the spare, or the key under the words that the page shows or once showed."""
     meeting = await read_meeting(ctx)
     words = ctx.form.value("words")
     folder = ctx.desk.folder
@@ -120,7 +117,9 @@ async def save_backup(ctx: DeskContext) -> Response:
         raise DeskError(lazy("The key is not at this desk"))
 
     def read() -> KeyFile:
-        return keep_backup(folder, terms, words) if words else _require_backup(ctx, terms)
+        if words or secret.is_kept(folder, terms):
+            return keep_backup(folder, terms, words)
+        return _require_backup(ctx, terms)
 
     back = f"{PATH}?{urlencode({'name': meeting.name})}"
     return await send_backup(ctx, meeting.name, read, _key_of(ctx, terms), terms, back=back)

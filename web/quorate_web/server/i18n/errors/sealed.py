@@ -21,6 +21,21 @@ TEXTS = {
     "key-refused": lazy("The key may not be used for this: %(reason)s"),
     "key-is-copy": lazy("Confirm that no other copy of this key has counted other ballots."),
     "passphrase-wrong": lazy("That is not the passphrase of this key. Check all six words."),
+    "passphrase-lost": lazy(
+        "The desk's data has lost the passphrase of this key, so no vote can be counted. Ask your "
+        "operator for a newer backup, or annul the vote and hold it again."
+    ),
+    "key-typed": lazy(
+        "This desk does not have the passphrase of this draft's key. Start again with a new key."
+    ),
+    "key-not-shared": lazy(
+        "No key was made, because the servers hold the data of another desk. Ask your operator to "
+        "let this desk join that one, or replace it."
+    ),
+    "key-not-in-service": lazy(
+        "No key was made, because the servers were restored. First finish the steps on the desk's "
+        "first page."
+    ),
     "backup-invalid": lazy(
         "This is not the backup of a key. Choose the file whose name ends in .secret, or type the "
         "four lines of the printed sheet."
