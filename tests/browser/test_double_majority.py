@@ -20,6 +20,7 @@ return Promise.all(JSON.parse(given.cases).map(async ({ question, profile, heads
   const [invalid, invalidHeads] = [sealed.reduce((a, b) => a + b, 0), sealed.length].map(BigInt);
   const context = { entitled, invalid, invalidHeads, heads: profileOf(heads), withdrawn: [] };
   const result = await t.count(question, profileOf(profile), new Uint8Array(), context);
+  if (!t.isResult(question, result)) throw new Error(`unreadable: ${JSON.stringify(result)}`);
   const withheld = { voters: invalidHeads, weight: invalid };
   const nobody = { voters: 0n, weight: 0n };
   const found = await t.assess(question, result, { withheld, papers: nobody, disputed: nobody });

@@ -62,7 +62,12 @@ QUORUMS = [{"at_least": 5}, {"more_than": "1/2", "by": "both"}, {"at_least": "1/
 QUORUMS += [QUORUMS[0] | {"counts": "present"}, QUORUMS[1] | {"counts": "represented"}]
 COUNT = """
 const big = ([voters, weight]) => ({ voters: BigInt(voters), weight: BigInt(weight) });
-return JSON.stringify(await Promise.all(JSON.parse(given.cases).map((each) => t.count(
+async function count(question, ...more) {
+  const result = await t.count(question, ...more);
+  if (!t.isResult(question, result)) throw new Error(`unreadable: ${JSON.stringify(result)}`);
+  return result;
+}
+return JSON.stringify(await Promise.all(JSON.parse(given.cases).map((each) => count(
   t.question(each.question, "q"),
   each.profile.map(([answer, weight]) => ({ answer, weight: BigInt(weight) })),
   given.seed,

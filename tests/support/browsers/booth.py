@@ -40,6 +40,7 @@ MODULES = (
     "audit/worker_client",
     "counting/count",
     "counting/doubts",
+    "counting/signed_result",
 )
 WITHOUT_CURVES = """
 for (const method of crypto.subtle ? ["importKey", "generateKey"] : []) { // not on about:blank

@@ -148,7 +148,7 @@ class MemoryRelay:
             else:
                 self.files.append(body)
             route.fulfill(status=204, headers=headers)
-        elif path == "relay/record":
+        elif path == "relay/record?copy=members":
             route.fulfill(body=self.record, headers=headers)
         else:
             listed = {

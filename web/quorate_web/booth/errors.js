@@ -51,6 +51,7 @@ export const ERROR_MESSAGES = Object.freeze({
   "paper-wrong": "A mark for a paper ballot was not allowed, or the stated number of papers is wrong.",
   "outcome-wrong": "The published outcome differs from the record in this part: {part}.",
   "result-other": "The result on this page is not the one that the published ballots give.",
+  "result-not-signed": "The result on this page is not the one in the signed record.",
   "count-wrong": "The recount gives another result for this question: {question}",
   "write-ins-wrong": "The review of the write-ins breaks a rule, or was counted wrongly.",
   "ballot-not-on-board": "Your ballot is not on the public list of ballots.",

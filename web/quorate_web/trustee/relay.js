@@ -69,7 +69,7 @@ export class Relay {
   async record() {
     const { tag } = this.#record;
     const headers = tag ? { "If-None-Match": tag } : {};
-    const { response, bytes } = await this.#call("record", ARCHIVE_TIMEOUT_MS, { headers });
+    const { response, bytes } = await this.#call("record?copy=members", ARCHIVE_TIMEOUT_MS, { headers });
     if (response.status !== 304) this.#record = { tag: response.headers.get("etag") ?? "", bytes };
     return this.#record.bytes;
   }

@@ -2,7 +2,6 @@
 
 import re
 from dataclasses import replace
-from functools import cache
 from hashlib import sha256
 
 import pytest
@@ -14,67 +13,28 @@ from quorate_record.audit_request import AuditRequest, run_audit
 from quorate_record.evidence import LayerEvidence, verify_evidence
 from quorate_record.formats import archive, members_copy
 from quorate_record.formats.tally import Outcome
-from quorate_record.voters.ballot_file import BallotFile
 from quorate_record.voters.verify import CheckState, complaint, verify
 from support.forgery.tampering import packed
 from support.sealed import written_in
-from support.sealed.election import SealedElection
-from support.sealed.insiders import ANNULS, FORGERIES, counts, forge
-from support.sealed.people import public, seed
+from support.sealed.insiders import FORGERIES, counts, forge
+from support.sealed.rare_weights import (
+    ANNULS_REVIEW,
+    ballot_file,
+    copy_of,
+    folded,
+    hold,
+    honest,
+    replaces_bobs_vote,
+    swaps_bob_and_gil,
+)
 from support.trust.versions import FOLDER
 
 HASHES = archive.hashes_name(1, 1)
 FULL_RECORDS = sorted(FOLDER.glob("version-*.qrecord"))
 
 
-def hold(replacements=lambda _: {}, **changes):
-    """Return a final election with one key holder. Bob has the weight 1, and Gil the weight 3.
-
-    `replacements` gives the entries that the key holder puts in place of others, before signing.
-    """
-    election = SealedElection(trustees=1, **changes)
-    election.begin()
-    for name in election.voters:
-        election.cast(name, [1 if name == "bob" else 0])
-    election.close()
-    replaced = replacements(election)
-
-    def cheat(opened):
-        entries = sorted(replaced.get(entry, entry) for entry in opened.entries)
-        return opened._replace(entries=tuple(entries))
-
-    election.open(1, cheat)
-    election.count()
-    election.confirm()
-    return election
-
-
-honest = cache(hold)
-
-
-def copy_of(election):
-    return members_copy.of_files(election.files())
-
-
 def audited(files, election):
     return audit(archive.read(packed(files, election.definition.e)), e=election.definition.e)
-
-
-def opened_vote(election, name):
-    return election.ballots[name].layers[-1]
-
-
-def ballot_file(election, name):
-    answers = ([1 if name == "bob" else 0],)
-    return BallotFile(
-        definition=election.definition,
-        number=election.numbers[name],
-        weight=election.weight(name),
-        key=public(election.ballot_key(name)),
-        answers=answers,
-        seed=seed("ballot", name, answers),
-        signature=b"",
-    )
 
 
 def check(election, name):
@@ -141,16 +101,6 @@ def test_voter_finds_their_leaf_and_is_told_who_can_recount():
     )
 
 
-def replaces_bobs_vote(election):
-    return {opened_vote(election, "bob"): election.seal("bob", [2]).layers[-1]}
-
-
-def swaps_bob_and_gil(election):
-    bob = opened_vote(election, "bob")
-    gil = opened_vote(election, "gil")
-    return {bob: gil, gil: bob}
-
-
 @pytest.mark.parametrize("cheat", [replaces_bobs_vote, swaps_bob_and_gil])
 def test_voter_convicts_a_key_holder_who_replaced_or_moved_their_vote(cheat):
     election = hold(cheat)
@@ -161,13 +111,6 @@ def test_voter_convicts_a_key_holder_who_replaced_or_moved_their_vote(cheat):
     evidence = complaint(ballot_file(election, "bob"), record).evidence
     assert verify_evidence(evidence, record).parties == ("trustee t1",)
     assert check(election, "ada").is_good
-
-
-def folded(hashes):
-    """Replace the first four leaves with the node above them, which keeps the root."""
-    first_pair = sha256(b"\1" + hashes[:64]).digest()
-    second_pair = sha256(b"\1" + hashes[64:128]).digest()
-    return sha256(b"\1" + first_pair + second_pair).digest() + hashes[128:]
 
 
 @pytest.mark.parametrize(
@@ -297,12 +240,7 @@ def test_a_reviewed_result_is_unsigned_until_the_nodes_sign_its_confirmation(unt
 
 @pytest.mark.long
 def test_an_annulment_signs_no_review():
-    def annuls_instead(election):
-        election.log.pop()
-        ANNULS(election)
-
-    steps = {"publish": written_in.reviews(written_in.TIED_REVIEW), "confirm": annuls_instead}
-    report = members_report(forge(steps, **written_in.WRITTEN))
+    report = members_report(forge(ANNULS_REVIEW, **written_in.WRITTEN))
     assert (report.findings, report.reached, report.is_unsigned) == ([], "annulled", True)
 
 

@@ -122,11 +122,20 @@ export const download = (path, query, isRight = async () => true, signal = undef
     throw new Unavailable(0);
   }, DOWNLOAD_TIMEOUT_MS); // a second copy would only slow the first
 
+/** Naming the copy tells the server that this page can read hashes in place of votes. @param {string} e */
+const recordQuery = (e) => ({ e, copy: "members" });
+
+/** @param {string} e */
+export const recordAddress = (e) => `/sealed/record?${new URLSearchParams(recordQuery(e))}`;
+
+/** Return an election's record, as members get it. Throws Unavailable. @param {string} e @param {AbortSignal} [signal] */
+export const downloadRecord = (e, signal = undefined) => download("/sealed/record", recordQuery(e), undefined, signal);
+
 /** Return a record's size if the voter must agree to its download, and else 0. Throws Unavailable. @param {string} e */
 export async function largeRecordMegabytes(e) {
   const options = { ...anonymous(readTokenOf(e)), method: "HEAD" };
   const read = async (/** @type {Response} */ { headers }) => Number(headers.get("content-length")) / 1e6;
-  const size = await withFailover((server) => request(server, `/sealed/record?e=${e}`, options, read, DOWNLOAD_TIMEOUT_MS));
+  const size = await withFailover((server) => request(server, recordAddress(e), options, read, DOWNLOAD_TIMEOUT_MS));
   return size > LARGE_RECORD_MB ? Math.ceil(size) : 0;
 }
 

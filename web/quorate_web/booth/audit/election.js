@@ -28,8 +28,9 @@ import { followsTerms, isOpenedByOfficer } from "./meeting.js";
 import { auditCertificates } from "./officers.js";
 import { areMarksValid, paperReport, readMarks } from "./paper.js";
 import { openRecord, readSteps } from "./record.js";
-import { headcount, recount } from "./recount.js";
+import { auditOutcome, headcount } from "./recount.js";
 import { auditBallots, auditRoll, electorateOf } from "./roll.js";
+import { isUnsigned } from "./write_ins.js";
 
 /** The parts of the work that are done after the lists, and after the voters' signatures. */
 const [AFTER_LISTS, AFTER_BALLOTS] = [0.4, 0.9];
@@ -54,15 +55,15 @@ const announcementFields = object({ accepts: list(acceptance), act: anything, ch
  */
 /**
  * `meeting`: the fingerprint of the vote's meeting, or "". `reached`: as in a `Verdict`.
- * `results` and `spellings`: see `recount`. `results` is null unless the record has a published outcome and no findings.
+ * `results` and `spellings`: see `auditOutcome`. `results` is null unless the record has a published outcome and no findings.
  * `unopened`: the ballots that a trustee lists as not opening. `invalid`: those that opened, to no vote or to a copy.
- * `assessments`: what the `doubts` mean for each result.
+ * `assessments`: what the `doubts` mean for each result. `isMembersCopy` and `isUnsigned`: as in a `Verdict`.
  *
  * @typedef {{definition: Definition, reached: string, findings: import("./reader.js").Finding[],
  *   ballots: number, unopened: number, invalid: number, closedEarly: Date | null, meeting: string, doubts: import("../counting/doubts.js").Doubts,
  *   assessments: import("../counting/doubts.js").Assessment[], castingVotes: string[],
  *   corrections: Corrections | null, paper: Audited["paper"], results: Record<string, any>[] | null,
- *   spellings: import("./write_ins.js").Spelling[][]}} Report
+ *   spellings: import("./write_ins.js").Spelling[][], isMembersCopy: boolean, isUnsigned: boolean}} Report
  */
 
 /**
@@ -73,17 +74,18 @@ const announcementFields = object({ accepts: list(acceptance), act: anything, ch
  */
 export async function auditElection(record, progress = () => {}) {
   const reader = await openRecord(record, (part) => progress(part * AFTER_LISTS, "lists"));
-  const { definition, findings } = reader;
+  const { definition, findings, isMembersCopy } = reader;
   const steps = await readSteps(reader);
-  const refused = { definition, findings, reached: steps.reached, audited: null, results: null, spellings: [] };
+  const refused = { definition, findings, reached: steps.reached, audited: null, results: null, spellings: [], isMembersCopy, isUnsigned: false };
   if (findings.length) return refused;
   try {
     await auditArchive(reader, steps, record);
     const audited = await auditRules(reader, steps, (part) => progress(AFTER_LISTS + part * (AFTER_BALLOTS - AFTER_LISTS), "ballots"));
-    progress(AFTER_BALLOTS, "count");
-    const counted = audited.outcome && (await recount(reader, audited, headcount([...audited.electorate.values()])));
+    if (!isMembersCopy) progress(AFTER_BALLOTS, "count");
+    const counted = audited.outcome && (await auditOutcome(reader, audited, headcount([...audited.electorate.values()])));
     if (findings.length) return refused;
-    return audited.outcome?.act ? { ...refused, audited, ...counted } : { ...refused, audited };
+    if (!audited.outcome?.act) return { ...refused, audited };
+    return { ...refused, audited, ...counted, isUnsigned: isUnsigned(reader, audited.history.review, steps.reached) };
   } catch (error) {
     if (!(error instanceof Violation)) throw error;
     findings.push(error.finding);
@@ -144,7 +146,7 @@ function doubtsOf(audited) {
  */
 async function auditArchive({ definition, files }, { board, lists, outcome }, archive) {
   const ifPresent = (/** @type {string} */ name) => (files.has(name) ? [name] : []);
-  const openings = lists.slice(1).flatMap((opened, at) => opened.map(({ weight }) => layerName(at + 1, weight)));
+  const openings = lists.slice(1).flatMap((opened, at) => opened.flatMap((output) => fileNamesOf(at + 1, output)));
   const names = new Set([
     "definition.json",
     "certificates.json",
@@ -152,7 +154,7 @@ async function auditArchive({ definition, files }, { board, lists, outcome }, ar
     rollFile(definition),
     ...(definition.codes && definition.meeting ? ["terms.json"] : []),
     ...(board ? ["board.jsonl", "board.json"] : []),
-    ...openings.flatMap((name) => [`${name}.list`, `${name}.json`]),
+    ...openings,
     ...(outcome ? ["outcome.json", ...ifPresent("outcome-signatures.json")] : []),
     ...ifPresent("final.json"),
     "actions.jsonl",
@@ -161,6 +163,12 @@ async function auditArchive({ definition, files }, { board, lists, outcome }, ar
   for (const name of files.keys()) check(names.has(name) || name === "record.json", "file-stray", name);
   const expected = await writeArchive(definition.e, [...names].map((name) => [name, files.get(name)]));
   check(equal(expected, archive), "file-other", "record.json");
+}
+
+/** @param {number} layer @param {import("./layers.js").List} output */
+function fileNamesOf(layer, { leaves, weight }) {
+  const name = layerName(layer, weight);
+  return [leaves ? `${name}.hashes` : `${name}.list`, `${name}.json`];
 }
 
 /**

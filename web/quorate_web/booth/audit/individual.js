@@ -12,6 +12,7 @@ import { equal, fromUtf8, toBase64 } from "../formats/bytes.js";
 import { fromJson, toJson } from "../formats/canonical_json.js";
 import { rollFile } from "../formats/definition.js";
 import { isSignedByVoter } from "./board.js";
+import { hasBallots } from "./layers.js";
 import { readMarks } from "./paper.js";
 
 /** @typedef {import("../voter/ballot_file.js").Ballot} Ballot */
@@ -37,9 +38,9 @@ import { readMarks } from "./paper.js";
  * @param {{board: Board | null, lists: List[][]}} found the validly signed steps of the record
  * @param {Ballot} ballot
  * @param {number} number the voter's, from their letter
- * @returns {{looks: Check[], evidence: Uint8Array | null}}
+ * @returns {Promise<{checks: Check[], evidence: Uint8Array | null}>}
  */
-export function findBallot(reader, { board, lists }, ballot, number) {
+export async function findBallot(reader, { board, lists }, ballot, number) {
   const isOwn = lastKeyOf(reader, number) === toBase64(ballot.key);
   // Until the board stands the record has the definition's roll, without later changes.
   const missing = board ? "missing" : "not-yet";
@@ -64,7 +65,7 @@ export function findBallot(reader, { board, lists }, ballot, number) {
   for (const [at, trustee] of trustees.entries()) {
     const what = at + 1 === trustees.length ? "vote" : `layer-${at + 1}`;
     const opened = lists[at + 1]?.find((each) => each.weight === weight);
-    const isThere = opened?.entries.some((entry) => equal(entry, ballot.layers[at + 1]));
+    const isThere = opened && (await hasBallots(opened, [ballot.layers[at + 1]]));
     const state = isThere ? "found" : opened ? "missing" : "not-yet";
     checks.push({ what, who: trustee.name, state });
     if (opened && !isThere && isSealedRight) {

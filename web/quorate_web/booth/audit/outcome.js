@@ -53,7 +53,8 @@ export async function readOutcome(reader, step) {
     reader.report("file-other", { file });
     return null;
   }
-  if (!files.has(signatures)) return { ...parsed, act: null };
+  // Without the votes, only the signatures vouch for an outcome.
+  if (!files.has(signatures) && !reader.isMembersCopy) return { ...parsed, act: null };
   const signed = reader.json(signatures, attested);
   if (!signed) return null;
   const { act, nodes } = signed;

@@ -36,6 +36,8 @@ export class RecordReader {
   constructor(files, definition, progress) {
     this.files = files;
     this.definition = definition;
+    /** Whether this copy has hashes in place of the opened votes, so that nobody can recount it. */
+    this.isMembersCopy = [...files.keys()].some((name) => name.endsWith(".hashes"));
     this.#progress = progress;
   }
 

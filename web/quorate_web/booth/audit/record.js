@@ -23,7 +23,7 @@ import { readLayers } from "./layers.js";
 import { readFinalAttestation, readOutcome } from "./outcome.js";
 import { RecordReader } from "./reader.js";
 import { checkCount } from "./recount.js";
-import { decisionsFor } from "./write_ins.js";
+import { decisionsFor, isUnsigned } from "./write_ins.js";
 
 /** @typedef {import("../voter/ballot_file.js").Ballot} Ballot */
 
@@ -32,12 +32,13 @@ import { decisionsFor } from "./write_ins.js";
  * `announced`, `board`, `layer-1` and so on, `outcome` (provisional), `final` or `annulled`.
  * `tracker` and `vote`: the voter's entry in the last list; "" and null until then. `evidence`: the
  * file that `quorate complain` writes. `decisions`: what the review of write-ins has made of the
- * voter's written names; null without a review. See also `listedKeyOf`, `paperOf` and `unacceptedOf`.
+ * voter's written names; null without a review. `isMembersCopy`: the result is not recounted.
+ * See also `isUnsigned`, `listedKeyOf`, `paperOf` and `unacceptedOf`.
  *
  * @typedef {{e: Uint8Array, reached: string, checks: import("./individual.js").Check[],
  *   findings: import("./reader.js").Finding[], tracker: string, vote: unknown[] | null,
  *   evidence: Uint8Array | null, listedKey: string, paper: string, unaccepted: string,
- *   decisions: import("./write_ins.js").Decision[] | null}} Verdict
+ *   decisions: import("./write_ins.js").Decision[] | null, isMembersCopy: boolean, isUnsigned: boolean}} Verdict
  */
 
 /**
@@ -61,7 +62,7 @@ export async function checkRecord(record, ballot, number, progress = () => {}, s
   const hasCount = ballot && found.outcome?.act && !reader.findings.length;
   const review = hasCount ? await checkCount(reader, found, shown) : [];
   const { checks, evidence } = ballot
-    ? findBallot(reader, found, ballot, number)
+    ? await findBallot(reader, found, ballot, number)
     : { checks: [checkAbstention(reader, found.board, number)], evidence: null };
   const isCounted = checks.some(({ what, state }) => what === "vote" && state === "found");
   progress(1, found.reached);
@@ -73,6 +74,8 @@ export async function checkRecord(record, ballot, number, progress = () => {}, s
     tracker: ballot && isCounted ? ballot.tracker : "",
     vote: ballot && isCounted ? ballot.vote : null,
     decisions: ballot && isCounted && review.length && !reader.findings.length ? decisionsFor(review, ballot) : null,
+    isMembersCopy: reader.isMembersCopy,
+    isUnsigned: isUnsigned(reader, review, found.reached),
     evidence,
     listedKey: ballot ? "" : await listedKeyOf(definition, found.board, number),
     paper: paperOf(reader, found.board, number),

@@ -1,38 +1,46 @@
 // @ts-check
-/** Counting the last trustee's lists again, as `quorate_record.formats.tally` does. */
+/**
+ * Counting the last trustee's lists again, as `quorate_record.formats.tally` does.
+ *
+ * A members' copy has no votes. Its totals are taken as signed, and the rest of its outcome is checked.
+ */
 
 import { count, toJsonValues } from "../counting/count.js";
 import { SPOILT } from "../counting/lot.js";
 import { sum } from "../counting/seats.js";
+import { isResult } from "../counting/signed_result.js";
+import { merkleLeaf } from "../crypto/merkle.js";
 import { CodedError } from "../errors.js";
 import { equal, toBase64 } from "../formats/bytes.js";
 import { fromJson, toJson } from "../formats/canonical_json.js";
 import { isAnswer } from "../formats/questions.js";
-import { applyReview, findReview, listSpellings } from "./write_ins.js";
+import { applyReview, findReview, listSpellings, takeReview } from "./write_ins.js";
 
 const SPACE = 0x20;
 
 /**
- * Compare the published outcome with a recount, and report each difference.
+ * Compare the published outcome with the rest of the record, and report each difference.
  *
  * @param {import("./reader.js").RecordReader} reader
  * @param {import("./election.js").Audited} audited with an outcome
  * @param {import("../counting/count.js").Headcount} electorate
  * @returns {Promise<{results: Record<string, any>[], spellings: import("./write_ins.js").Spelling[][]}>} by question, after any review of write-ins
  */
-export async function recount(reader, { board, history, lists }, electorate) {
+export async function auditOutcome(reader, { board, history, lists, outcome }, electorate) {
   const { e, meeting, questions, version } = reader.definition;
   const published = reader.json("outcome.json", (value) => /** @type {any} */ (value));
-  const { votes, invalid, duplicates } = readVotes(reader.definition, lists[lists.length - 1]);
+  const lastLists = lists[lists.length - 1];
+  const { votes, ...ofVotes } = readVotes(reader.definition, lastLists);
   const presence = meeting && presenceOf(meeting);
   const [entitled, voted] = [presence?.voting ?? electorate, headcount(board.rows)];
   const withheld = [...new Set(board.rows.map(({ weight }) => weight))].filter((weight) => !board.weights.includes(weight));
-  const facts = { duplicates, invalid, withheld: withheld.sort((a, b) => a - b), ...(version >= 3 && { electorate: entitled, voted }) };
+  const facts = { ...(!reader.isMembersCopy && ofVotes), withheld: withheld.sort((a, b) => a - b), ...(version >= 3 && { electorate: entitled, voted }) };
   const isSame = (/** @type {unknown} */ own, /** @type {unknown} */ other) => equal(toJson(own), toJson(other ?? ""));
   for (const [part, own] of Object.entries(toJsonValues(facts))) {
     if (!isSame(own, published[part])) reader.report("outcome-wrong", { part });
   }
   if (published.questions.length !== questions.length) reader.report("outcome-wrong", { part: "questions" });
+  if (reader.isMembersCopy) return takeOutcome(reader, outcome, history, lastLists);
 
   const counts = [];
   for (const [at, question] of questions.entries()) {
@@ -53,8 +61,41 @@ export async function recount(reader, { board, history, lists }, electorate) {
 }
 
 /**
- * Check that the published lists give the signed outcome, and that a page shows that outcome.
- * Return the review of write-ins, which is counted again too, or [] if there is none.
+ * Return the signed results of a members' copy, and report what is wrong with them without the votes.
+ *
+ * @param {import("./reader.js").RecordReader} reader
+ * @param {{invalid: Uint8Array[], questions: Record<string, any>[]}} outcome
+ * @param {Pick<import("./actions.js").History, "castingVotes" | "review">} history
+ * @param {import("./layers.js").List[]} lastLists
+ */
+async function takeOutcome(reader, outcome, history, lastLists) {
+  const { definition } = reader;
+  if (!(await areInvalidBallots(definition, outcome.invalid, lastLists))) reader.report("outcome-wrong", { part: "invalid" });
+  for (const [index, question] of definition.questions.entries()) {
+    const result = outcome.questions[index];
+    if (!isResult(question, result)) reader.report("outcome-wrong", { part: `questions[${index}]` });
+    else if (history.castingVotes.has(question.id) && result.decision !== "tied") reader.report("casting-vote-wrong", { question: question.text });
+  }
+  return takeReview(reader, history.review, outcome.questions);
+}
+
+/**
+ * Return whether each entry is invalid, and has a leaf in the last lists of a members' copy.
+ *
+ * @param {import("../formats/definition.js").Definition} definition
+ * @param {Uint8Array[]} entries
+ * @param {import("./layers.js").List[]} lastLists
+ */
+async function areInvalidBallots(definition, entries, lastLists) {
+  if (!entries.length) return true;
+  const published = new Set(lastLists.flatMap(({ leaves = [] }) => leaves.map(toBase64)));
+  const claimed = await Promise.all(entries.map(merkleLeaf));
+  return claimed.every((leaf) => published.has(toBase64(leaf))) && !entries.some((entry) => readPlaintext(definition, entry));
+}
+
+/**
+ * Check the signed outcome with `auditOutcome`, and that a page shows that outcome.
+ * Return the review of write-ins, which is checked likewise, or [] if there is none.
  * The electorate and the withdrawals are taken as the nodes signed them: the audit checks those.
  *
  * @param {import("./reader.js").RecordReader} reader
@@ -67,22 +108,25 @@ export async function checkCount(reader, { board, lists, outcome, reached }, sho
   const withdrawn = new Map(questions.map(({ id }, at) => [id, outcome.questions[at]?.withdrawn]));
   const entitled = { voters: BigInt(electorate.voters), weight: BigInt(electorate.weight) };
   const review = await findReview(reader);
-  await recount(reader, { board, lists, history: { withdrawn, castingVotes: new Map(), review } }, entitled);
+  await auditOutcome(reader, { board, lists, outcome, history: { withdrawn, castingVotes: new Map(), review } }, entitled);
   if (shown === undefined) return review;
   const page = JSON.parse(shown);
   // A result that uses no weights states heads in their place.
   const turnouts = ["weight", "voters"].map((unit) => [electorate.voters, electorate[unit], voted?.[unit]].join());
   const isTurnout = !page.electorate || !voted || turnouts.includes([page.electorate.voters, page.electorate.weight, page.voted_weight].join());
   const isCount = equal(toJson([page.definition, page.questions, page.voted]), toJson([toBase64(e), outcome.questions, board.rows.length]));
-  if (!isCount || !isTurnout) reader.report("result-other");
+  if (!isCount || !isTurnout) reader.report(falseResultCode(reader));
   if (page.write_ins && !reader.findings.length) {
     // The record may come from a server that is behind the page's. That is no alarm, and no success.
     if (!review.length && reached === "outcome") throw new CodedError("record-unreadable");
     const reviewed = Object.fromEntries(review.map(({ question, result }) => [question, result]));
-    if (!equal(toJson(page.write_ins), toJson(reviewed))) reader.report("result-other");
+    if (!equal(toJson(page.write_ins), toJson(reviewed))) reader.report(falseResultCode(reader));
   }
   return review;
 }
+
+/** Return the finding for a page that shows another result than the record. @param {{isMembersCopy: boolean}} copy */
+export const falseResultCode = ({ isMembersCopy }) => (isMembersCopy ? "result-not-signed" : "result-other");
 
 /** @param {import("../formats/meeting.js").Meeting} meeting @returns {import("../counting/count.js").Presence} */
 const presenceOf = ({ entitled }) =>

@@ -1,6 +1,7 @@
 // @ts-check
 /** The row `write-ins` of the audit log: "The review of write-ins" in the format's specification. */
 
+import { isResult } from "../counting/signed_result.js";
 import { countReviewed } from "../counting/write_ins.js";
 import { equal, fromUtf8, isAscending, toBase64, utf8 } from "../formats/bytes.js";
 import { fromJson, toJson } from "../formats/canonical_json.js";
@@ -20,7 +21,7 @@ import { findUnlike } from "./resemblance.js";
  *
  * @typedef {{spelling: string, name: string, isUnlike: boolean}} Reviewed
  */
-/** @typedef {Reviewed & {votes: bigint}} Spelling */
+/** A members' copy does not show the `votes`. @typedef {Reviewed & {votes: bigint | null}} Spelling */
 /** A name on one ballot. `exceedsLimit`: with it, the ballot gives a person too many votes. @typedef {Reviewed & {exceedsLimit: boolean}} Decision */
 
 const FILE = "actions.jsonl";
@@ -56,6 +57,42 @@ export async function applyReview(reader, review, counts) {
   reader.report("write-ins-wrong");
   return counts.map(({ result }) => result);
 }
+
+/**
+ * Like `applyReview` and `listSpellings` without the votes: the review is taken as the officer signed
+ * it, and only its accepted spellings are known.
+ *
+ * @param {RecordReader} reader
+ * @param {QuestionReview[]} review
+ * @param {Record<string, any>[]} signed the results of all questions, before the review
+ */
+export function takeReview(reader, review, signed) {
+  const { questions } = reader.definition;
+  const results = [...signed];
+  /** @type {Spelling[][]} */
+  const spellings = questions.map(() => []);
+  for (const { accepted, question: id, result } of review) {
+    const index = questions.findIndex((question) => question.id === id && question.write_ins);
+    if (index < 0 || !isResult(questions[index], result)) {
+      reader.report("write-ins-wrong");
+      break;
+    }
+    const lookUp = lookUpIn(questions[index], accepted);
+    results[index] = result;
+    spellings[index] = accepted.map(([spelling]) => ({ ...lookUp(spelling), votes: null }));
+  }
+  return { results, spellings };
+}
+
+/**
+ * Return whether the results rest on a review that neither this reader nor the nodes vouch for.
+ * Each node recounts the review before it signs a confirmation, but not an annulment.
+ *
+ * @param {RecordReader} reader
+ * @param {QuestionReview[]} review
+ * @param {string} reached as in a `Verdict`
+ */
+export const isUnsigned = ({ isMembersCopy }, review, reached) => isMembersCopy && review.length > 0 && reached !== "final";
 
 /**
  * Return a record's review, or [] if it has none, for a check that does not audit the whole log.

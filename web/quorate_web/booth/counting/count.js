@@ -60,7 +60,7 @@ const COUNTERS = new Map([
   ["yes-no-abstain", countYesNoAbstain],
 ]);
 /** The units in one vote, for the methods whose rounds have decimals. @type {Record<string, bigint>} */
-const UNITS = { meek: MEEK_UNIT, "scottish-stv": STV_UNIT };
+export const UNITS = { meek: MEEK_UNIT, "scottish-stv": STV_UNIT };
 
 /**
  * Return a question's result as JSON values.
@@ -124,7 +124,7 @@ export function totalWriteIns(profile) {
 }
 
 /** @param {number} choices @returns {Result} */
-function emptyResult(choices) {
+export function emptyResult(choices) {
   const amounts = { blank: 0n, valid: 0n, void: 0n, quota: 0n, base: 0n, needed: 0n, counts: Array(choices).fill(0n) };
   const choiceLists = { elected: [], runoff: [], dropped: [], withdrawn: [], order: [] };
   return { ...amounts, ...choiceLists, needed_by_choice: [], pairs: [], grades: [], rounds: [], ties: [], decision: "" };
@@ -137,7 +137,7 @@ function emptyResult(choices) {
  * @param {Result} result
  * @returns {Record<string, any>}
  */
-function canonicalResult(question, { blank, valid, elected, ...rest }) {
+export function canonicalResult(question, { blank, valid, elected, ...rest }) {
   const { id, method, seats = 1 } = question;
   const { counts, decision, quota, rounds, ties } = rest;
   const leaders = sortByAmount(counts, [...counts.keys()].filter((choice) => counts[choice])).slice(0, seats);

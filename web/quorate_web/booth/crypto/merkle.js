@@ -13,6 +13,9 @@ const BATCH_SIZE = 2048;
 const LEAF = Uint8Array.of(0);
 const NODE = Uint8Array.of(1);
 
+/** @param {Uint8Array} entry */
+export const merkleLeaf = (entry) => digest(concat(LEAF, entry));
+
 /**
  * Return the root over some entries.
  *
@@ -21,8 +24,18 @@ const NODE = Uint8Array.of(1);
  *   since the last time; their sum is the number of entries
  */
 export async function merkleRoot(entries, progress = () => {}) {
-  if (!entries.length) return digest(new Uint8Array(0));
-  let level = await hashed(entries.length, (at) => concat(LEAF, entries[at]), progress);
+  return rootOfLeaves(await hashed(entries.length, (at) => concat(LEAF, entries[at]), progress));
+}
+
+/**
+ * Return the root over the entries with these leaves. An inner node can pose as a leaf here, so the
+ * caller must also compare the number of leaves.
+ *
+ * @param {Uint8Array[]} leaves
+ */
+export async function rootOfLeaves(leaves) {
+  if (!leaves.length) return digest(new Uint8Array(0));
+  let level = leaves;
   while (level.length > 1) {
     const below = level;
     const pairs = below.length >> 1;
@@ -45,7 +58,7 @@ export async function rootByPath(entry, index, size, path) {
   if (index < 0 || index >= size) return null;
   let place = index;
   let last = size - 1;
-  let reached = await digest(concat(LEAF, entry));
+  let reached = await merkleLeaf(entry);
   for (const sibling of path) {
     if (last === 0) return null;
     if (place % 2 || place === last) {

@@ -12,7 +12,7 @@ import { encode } from "./canonical_json.js";
 const BLOCK = 512;
 const PADDED_TO = 10240;
 const NEWLINE = 10;
-const NAME = /^[a-z0-9-]+(\/[a-z0-9-]+)?\.(json|jsonl|list)$/;
+const NAME = /^[a-z0-9-]+(\/[a-z0-9-]+)?\.(json|jsonl|list|hashes)$/;
 const OCTAL = /^[0-7]{11}$/;
 
 /**

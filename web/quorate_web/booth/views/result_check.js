@@ -4,14 +4,16 @@
  *
  * Rule 1. A vote is "in the count" only if it is in the published list, and that list gives the
  * result that the page shows: its data, and the outcomes and charts that were drawn from it. If the
- * page or the list is false, `result.css` strikes the result out.
+ * page or the list is false, `result.css` strikes the result out. A members' copy gives no result, so
+ * there the page's is compared with the signed one, and the ballot is only "opened unchanged".
  * Rule 2. A record that can't be had, or that has no result yet, is no alarm and no success.
  * Rule 3. Neither the vote nor its tracker is put on the page. A written name is, once a review has
  * decided whom it counts for, because only its voter knows if that is right. It stays hidden where
  * others use the browser: there every voter reads the same words about the review.
  */
 
-import { download, largeRecordMegabytes } from "../api/http.js";
+import { downloadRecord, largeRecordMegabytes } from "../api/http.js";
+import { falseResultCode } from "../audit/recount.js";
 import { checkInWorker } from "../audit/worker_client.js";
 import { CodedError } from "../errors.js";
 import { toBase64 } from "../formats/bytes.js";
@@ -19,7 +21,7 @@ import { button, hint, paragraph } from "../ui/components.js";
 import { make } from "../ui/dom.js";
 import { keyFor, localized } from "../ui/i18n.js";
 import { showsResults } from "./picture_check.js";
-import { ALARM, isInCount, mayBeMisread, offerRecord, renderDecisions, renderVerdict, summaryOf } from "./verdict.js";
+import { ALARM, isInCount, mayBeMisread, offerRecord, renderDecisions, renderUnchanged, renderVerdict, summaryOf } from "./verdict.js";
 
 /** @typedef {import("../voter/ballot_file.js").Ballot} Ballot */
 /** @typedef {import("../ui/dom.js").Child} Child */
@@ -62,7 +64,7 @@ export function checkResult(box, shown, findBallots, { findDrawing, schedule = (
     const size = mayBeLarge ? 0 : await largeRecordMegabytes(e);
     mayBeLarge = true;
     if (size) return [hint("check.large", { size }), button("check.go", run, "plain")];
-    const record = await download("/sealed/record", { e }, undefined, signal);
+    const record = await downloadRecord(e, signal);
     try {
       return await report(record, ballots, shown, { findDrawing, isVoteHidden });
     } catch (error) {
@@ -88,12 +90,14 @@ async function report(record, ballots, shown, { findDrawing, isVoteHidden }) {
   const counted = { own: 0, proxies: 0 };
   /** @type {Child[]} */
   const reviewed = [];
+  /** The verdict on a ballot that a members' copy has. */
+  let unchanged = null;
   for (const ballot of ballots) {
     const { definition, number } = ballot;
     const verdict = await checkInWorker(record, { ballot, number, shown });
     const drawing = findDrawing();
     if (drawing && !verdict.findings.length && !showsResults(drawing, definition, shownResults(shown))) {
-      verdict.findings.push({ code: "result-other", who: [], details: {} });
+      verdict.findings.push({ code: falseResultCode(verdict), who: [], details: {} });
     }
     const summary = summaryOf(verdict);
     const isProxy = Boolean(definition.meeting?.entitled.proxies.some(([, , card]) => card === number));
@@ -106,12 +110,16 @@ async function report(record, ballots, shown, { findDrawing, isVoteHidden }) {
       rendered.classList.toggle("disproved", verdict.findings.length > 0);
       if (summary === "found.doubt") return [rendered]; // it holds for every ballot
       others.push(whose, rendered);
+    } else if (isInCount(verdict) && verdict.isMembersCopy) {
+      unchanged = verdict;
+      counted[isProxy ? "proxies" : "own"]++;
     } else if (isInCount(verdict) && mayBeMisread(verdict, isVoteHidden)) reviewed.push(hint("written.ballot"));
     else if (isInCount(verdict)) counted[isProxy ? "proxies" : "own"]++;
     else if (summary === "found.withheld") others.push(whose, ...withheld(definition));
     else if (summary === "unaccepted.title") others.push(whose, rendered);
     else throw new Error("the record has no result");
   }
+  if (unchanged) return [...reviewed, renderUnchanged(unchanged, counted), ...others];
   const done = (/** @type {string} */ key, /** @type {number} */ count) => count > 0 && make("p", { class: "done" }, localized(key, { count }));
   return [...reviewed, done("check.counted", counted.own), done("check.proxies", counted.proxies), ...others];
 }

@@ -7,7 +7,7 @@
  */
 
 import { fetchStatus, recentStatus, resultAddress } from "../api/election.js";
-import { download, largeRecordMegabytes } from "../api/http.js";
+import { downloadRecord, largeRecordMegabytes } from "../api/http.js";
 import { checkInWorker } from "../audit/worker_client.js";
 import { CodedError } from "../errors.js";
 import { toBase64 } from "../formats/bytes.js";
@@ -21,7 +21,7 @@ import { isVoteHidden } from "../ui/session.js";
 import { showDeleted } from "./deleted.js";
 import { nextLinks } from "./next.js";
 import { annulledNotes, castBox, finishedTitle, hasBallotsLeft, numberForFile, overviewButton, setResultAddress, wayOn } from "./set.js";
-import { isInCount, mayBeMisread, renderDecisions, renderVerdict } from "./verdict.js";
+import { isInCount, mayBeMisread, renderDecisions, renderUnchanged, renderVerdict } from "./verdict.js";
 
 const POLL_MS = 20_000; // and up to as much again, so that not all pages ask at once
 const JUST_CAST_MS = 35_000; // an open ballot asks more often, and the nodes have just accepted it
@@ -95,6 +95,15 @@ function storageOptions(ballot, store) {
   };
   const buttons = buttonRow(button("done.save", () => saveBallot(ballot), "plain"), button("done.remove", remove, "plain"));
   return fold("done.storage", state, buttons);
+}
+
+/** Say what the result has made of a ballot. @param {import("../audit/record.js").Verdict} verdict */
+function summarize(verdict, isHidden = false) {
+  if (!isInCount(verdict)) return [];
+  const decisions = renderDecisions(verdict, isHidden);
+  if (verdict.isMembersCopy) return [decisions, renderUnchanged(verdict, { own: 1, proxies: 0 })];
+  if (mayBeMisread(verdict, isHidden)) return [decisions];
+  return [decisions, make("p", { class: "done" }, localized("check.counted"))];
 }
 
 /** Polls the election, and checks the record whenever it has grown. */
@@ -181,11 +190,7 @@ class Monitor {
       return;
     }
     const { verdict, record } = await this.#check();
-    const isAsMeant = isInCount(verdict) && !mayBeMisread(verdict, this.#subject.isVoteHidden);
-    this.summary.replaceChildren(
-      isInCount(verdict) ? renderDecisions(verdict, this.#subject.isVoteHidden) : "",
-      isAsMeant ? make("p", { class: "done" }, localized("check.counted")) : "",
-    );
+    this.summary.replaceChildren(...summarize(verdict, this.#subject.isVoteHidden));
     this.#checkedRecord = status.record;
     this.#isFinished = verdict.reached === "final" || verdict.reached === "annulled";
     this.#verdict.replaceChildren(renderVerdict(this.#subject, verdict, record));
@@ -197,7 +202,7 @@ class Monitor {
     const { ballot, definition, number } = this.#subject;
     this.#progress.hidden = false;
     try {
-      const record = await download("/sealed/record", { e: toBase64(definition.e) });
+      const record = await downloadRecord(toBase64(definition.e));
       const progress = (/** @type {number} */ part) => void (this.#progress.value = part);
       const verdict = await checkInWorker(record, { ballot, number }, progress);
       if (toBase64(verdict.e) !== toBase64(definition.e)) throw new CodedError("record-other");

@@ -28,8 +28,22 @@ export function summaryOf({ checks, findings, reached, unaccepted, vote }) {
   return vote ? "found.all" : "found.withheld";
 }
 
-/** Return whether the published result counts the ballot's vote. @param {Verdict} verdict */
+/** Return whether a result is published for the list that has the ballot's vote. @param {Verdict} verdict */
 export const isInCount = (verdict) => summaryOf(verdict) === "found.all" && ["outcome", "final"].includes(verdict.reached);
+
+/** Say whose word the totals of a members' copy rest on. @param {{isUnsigned: boolean}} verdict */
+export const recountCaveat = ({ isUnsigned }) => [localized(isUnsigned ? "check.unsigned" : "check.signed"), " ", localized("check.auditor")];
+
+/**
+ * Say that ballots are in a members' copy, which cannot show that the totals count them.
+ *
+ * @param {{isUnsigned: boolean}} verdict
+ * @param {{own: number, proxies: number}} counts of the ballots
+ */
+export function renderUnchanged(verdict, { own, proxies }) {
+  const done = (/** @type {string} */ key, /** @type {number} */ count) => count > 0 && [make("span", { class: "done" }, localized(key, { count })), " "];
+  return make("p", {}, done("check.unchanged", own), done("check.unchanged-proxies", proxies), recountCaveat(verdict));
+}
 
 /**
  * Return the result of a voter's checks. Its heading sums it up.
@@ -45,7 +59,7 @@ export function renderVerdict(subject, verdict, record) {
   const heading = summaryOf(verdict);
   if (heading === "unaccepted.title") return neverAccepted(unaccepted, paper);
   const isAlarm = heading === "found.missing" || heading === "found.doubt";
-  const isMisread = heading === "found.all" && mayBeMisread(verdict, isVoteHidden);
+  const isOnlyUnchanged = heading === "found.all" && (verdict.isMembersCopy || mayBeMisread(verdict, isVoteHidden));
   const lines = checks.map(({ what, who = "", state }) =>
     make(
       "li",
@@ -57,14 +71,14 @@ export function renderVerdict(subject, verdict, record) {
   return make(
     "div",
     isAlarm ? ALARM : { class: "receipt" },
-    make("h3", {}, localized(isMisread ? "written.ballot" : heading)),
+    make("h3", {}, localized(isOnlyUnchanged ? "written.ballot" : heading)),
     heading !== "found.doubt" && make("ul", { class: "looks" }, lines),
     Boolean(paper) && markLines(paper),
     vote &&
       !isVoteHidden &&
       fold(
         "found.show",
-        paragraph("found.vote"),
+        paragraph(verdict.isMembersCopy ? "found.opened" : "found.vote"),
         make("p", { class: "code", translate: "no" }, tracker),
         voteSummary(definition.questions, vote),
       ),

@@ -2,7 +2,7 @@
 /** "Verify this election": the page on which any reader of a result checks it. */
 
 import { fetchDefinition, fetchMisplaced } from "../api/election.js";
-import { Unavailable, download } from "../api/http.js";
+import { Unavailable, downloadRecord, recordAddress } from "../api/http.js";
 import { runInWorker } from "../audit/worker_client.js";
 import { winnersOf } from "../counting/margins.js";
 import { withNewNames } from "../counting/write_ins.js";
@@ -19,6 +19,7 @@ import { fingerprintOf, headingOf } from "../ui/notices.js";
 import { readTokenOf } from "../voter/read_token.js";
 import { VoterError } from "../voter/voter_error.js";
 import { showDeleted } from "./deleted.js";
+import { recountCaveat } from "./verdict.js";
 import { spellingTable, writeInLines } from "./write_in_report.js";
 
 /** @typedef {import("../audit/election.js").Report} Report */
@@ -42,7 +43,7 @@ export function showVerification(e, readToken) {
       progress(0, "download");
       if (readToken) await fetchDefinition(e, readToken);
       /** @type {Report} */
-      const report = await runInWorker({ task: "election", record: await download("/sealed/record", { e }) }, progress);
+      const report = await runInWorker({ task: "election", record: await downloadRecord(e) }, progress);
       if (toBase64(report.definition.e) !== e) throw new CodedError("record-other");
       // A record with findings is reported even if its server has nothing more to say.
       showReport(report, report.findings.length ? [] : await fetchMisplaced(e));
@@ -60,7 +61,7 @@ export function showVerification(e, readToken) {
 
 /** @param {Report} report @param {string[]} misplaced the IDs of the questions with answers in the wrong order */
 function showReport(report, misplaced) {
-  const { ballots, closedEarly, corrections, definition, doubts, findings, meeting, paper, reached, results } = report;
+  const { ballots, closedEarly, corrections, definition, doubts, findings, isMembersCopy, meeting, paper, reached, results } = report;
   const sections = (results ?? []).map((result, at) => resultSection(report, result, at, misplaced));
   const isSound = !findings.length;
   const passed = (/** @type {string} */ key, values = {}) =>
@@ -89,16 +90,17 @@ function showReport(report, misplaced) {
         passed(paper?.ballots ? "verify.ballots-paper" : "verify.ballots", { count: ballots }),
         passed("verify.lists"),
         passed("verify.rules"),
-        passed("verify.count"),
+        !isMembersCopy && passed("verify.count"),
       ),
+      ...(isMembersCopy ? [paragraph("verify.not-recounted")] : []),
       ...(report.unopened ? [make("p", {}, make("strong", {}, localized("verify.unopened", { count: report.unopened })))] : []),
       ...(report.invalid ? [paragraph("verify.invalid", { count: report.invalid })] : []),
       ...sections,
     ],
     make("h2", {}, localized("verify.left")),
-    paragraph("verify.audit"),
+    paragraph(isMembersCopy ? "verify.audit-members" : "verify.audit"),
     make("p", { class: "code", translate: "no" }, `quorate audit election.qrecord --fingerprint ${meeting || definition.printed}`),
-    buttonRow(recordButton(toBase64(definition.e))),
+    buttonRow(recordButton(toBase64(definition.e), isMembersCopy ? "verify.members-copy" : "verify.record")),
   );
 }
 
@@ -136,20 +138,22 @@ function correctionLines(definition, { added, rekeyed, disputed, disputedWeight,
   ]);
 }
 
-/** A link cannot carry a read token. @param {string} e */
-function recordButton(e) {
+/** A link cannot carry a read token. @param {string} e @param {string} label */
+function recordButton(e, label) {
   const name = "election.qrecord";
-  if (readTokenOf(e)) return button("verify.record", async () => saveFile(name, await download("/sealed/record", { e })), "plain");
-  return make("a", { class: "button plain", href: `/sealed/record?e=${e}`, download: name }, localized("verify.record"));
+  if (readTokenOf(e)) return button(label, async () => saveFile(name, await downloadRecord(e)), "plain");
+  return make("a", { class: "button plain", href: recordAddress(e), download: name }, localized(label));
 }
 
 /** @param {Report} report */
-function verdictHeading({ definition, findings, reached, results }) {
+function verdictHeading(report) {
+  const { definition, findings, isMembersCopy, reached, results } = report;
   if (findings.length) return title("verify.failed");
   if (reached === "annulled") return title("cast.annulled");
   if (!results) return title("verify.no-result");
   return successBox(
-    title("verify.passed"),
+    title(isMembersCopy ? "verify.passed-members" : "verify.passed"),
+    ...(isMembersCopy ? [make("p", {}, recountCaveat(report))] : []),
     paragraph(reached === "final" ? "stage.FINAL" : definition.complaints ? "verify.provisional" : keyFor(definition, "verify.provisional")),
     paragraph(keyFor(definition, "verify.replaced")),
   );
@@ -164,7 +168,7 @@ function findingsBox(definition, findings) {
 }
 
 /**
- * Return a question's recounted result, to compare with the result page.
+ * Return a question's result in the record, to compare with the result page.
  *
  * @param {Report} report
  * @param {Record<string, any>} result

@@ -11,6 +11,12 @@ import { _, live, localized, withName } from "../ui/i18n.js";
 /** @typedef {import("../audit/write_ins.js").Spelling} Spelling */
 /** Writes a number of votes in the question's unit. @typedef {(votes: bigint) => string} Format */
 
+/** A members' copy does not show the votes of spellings. @param {Spelling[]} spellings */
+const hasVotes = (spellings) => spellings.some(({ votes }) => votes !== null);
+
+/** @param {Spelling[]} spellings */
+const votesOf = (spellings) => sum(spellings.map(({ votes }) => votes ?? 0n));
+
 /**
  * Return the write-in votes, where a review has moved them, and how it may have decided the outcome.
  *
@@ -30,14 +36,15 @@ export function writeInLines(question, { ties = [], write_ins: { moved, names, v
   const gains = moved.map(BigInt);
   const voided = BigInt(votes) - sum(gains);
   const unlikeSpellings = spellings.filter(({ isUnlike }) => isUnlike);
-  const unlike = question.choices.map((choice) => sum(unlikeSpellings.filter(({ name }) => name === choice).map((spelling) => spelling.votes)));
+  const unlike = question.choices.map((choice) => votesOf(unlikeSpellings.filter(({ name }) => name === choice)));
+  const unlikeNames = new Set(unlikeSpellings.map(({ name }) => name));
   const listed = question.choices.slice(0, question.choices.length - names.length);
   const warnings = [
     assessment.voided && live(() => _("Had the review counted the void write-in votes, the outcome could be different.")),
     unlikeSpellings.length > 0 &&
       withName(
         ({ name }) => _("The review counted write-in votes for a name that does not clearly resemble what the voters wrote: {}.", name),
-        () => listVotes(unlike),
+        () => (hasVotes(spellings) ? listVotes(unlike) : [...unlikeNames].join(", ")),
       ),
     ties.some((/** @type {{by: string}} */ { by }) => by === "lot") &&
       live(() => _("The lot was drawn after the review of write-ins. The officer's decisions in a review can change whom the lot picks.")),
@@ -60,8 +67,8 @@ export function writeInLines(question, { ties = [], write_ins: { moved, names, v
  */
 function describeVoid(question, voided, spellings, format) {
   const invalidSpellings = spellings.filter((spelling) => !spelling.name);
-  const invalid = sum(invalidSpellings.map((spelling) => spelling.votes));
-  const excess = voided - invalid;
+  const invalid = votesOf(invalidSpellings);
+  const excess = hasVotes(spellings) ? voided - invalid : 0n;
   const sentences = [_("Void write-in votes: {}.", format(voided))];
   if (invalid > 0n) sentences.push(_("Declared invalid in the review: {}.", format(invalid)));
   if (excess > 0n && isCumulative(question)) sentences.push(_("Above the limit for one candidate: {}.", format(excess)));
@@ -76,7 +83,7 @@ export function spellingTable(spellings, format) {
     {},
     make("th", { scope: "col" }, localized("verify.spelling")),
     make("th", { scope: "col" }, localized("verify.counts-for")),
-    make("th", { scope: "col", class: "figure" }, localized("verify.spelling-votes")),
+    hasVotes(spellings) && make("th", { scope: "col", class: "figure" }, localized("verify.spelling-votes")),
   );
   const rows = spellings.map(({ spelling, name, isUnlike, votes }) =>
     make(
@@ -84,7 +91,7 @@ export function spellingTable(spellings, format) {
       {},
       make("td", {}, verbatim("bdi", spelling)),
       make("td", {}, name ? verbatim("bdi", name) : localized("verify.counts-for-nobody"), isUnlike && make("div", { class: "flaw" }, localized("verify.unlike"))),
-      make("td", { class: "figure" }, live(() => format(votes))),
+      votes !== null && make("td", { class: "figure" }, live(() => format(votes))),
     ),
   );
   return [make("h3", {}, localized("verify.review")), make("table", { class: "spellings" }, headings, rows)];

@@ -1,6 +1,7 @@
 // @ts-check
 /** Whether evidence stops an opening: it convicts a trustee, or shows a cast ballot to be missing. */
 
+import { hasBallots } from "../../booth/audit/layers.js";
 import { isSigned } from "../../booth/crypto/ed25519.js";
 import { digest, tag, u8 } from "../../booth/crypto/encoding.js";
 import { seal } from "../../booth/crypto/hpke.js";
@@ -37,7 +38,7 @@ async function droppedBallot(audited, { election, layer, weight, before, after, 
   const [input, output] = [layer - 1, layer].map((at) => lists[at]?.find((of) => of.weight === weight));
   if (!input || !output?.account || !equal(election, definition.e)) return "";
   if (after.length !== entryBytes(definition, layer)) return "";
-  if (output.entries.some((entry) => equal(entry, after))) return "";
+  if (await hasBallots(output, [after])) return "";
   for (const { key } of layerInput(audited, layer, input).filter((of) => equal(of.ballot, before))) {
     const info = ballotInfo(definition.e, weight, layer, key);
     const sealed = await seal(definition.trustees[layer - 1].opening_key, info, after, ephemeral);
