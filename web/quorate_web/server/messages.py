@@ -65,6 +65,14 @@ DELETED = (
         "That changes no result."
     ),
 )
+ONLY_MEMBERS_COPY = (
+    lazy("This site has only the members' copy of the record"),
+    lazy("An auditor can ask the election officers for the full record."),
+)
+OUTDATED_PAGE = (
+    lazy("This page is too old to read the record"),
+    lazy("Load the page again. A script must add copy=members to the address."),
+)
 _NOT_OPEN = lazy("This election is not open yet")
 _CLOSED = lazy("This election is over")
 _ANNULLED = lazy("This election was annulled")

@@ -7,10 +7,13 @@ Rule 2. The latest record of each election is kept in a temporary folder. The le
         election is evicted first. Requests for elections that do not exist evict nothing.
         A record is also removed, without any request, soon after the nodes have deleted it.
 Rule 3. An election for members only is served only to visitors who hold its read token.
+Rule 4. The record is the members' copy. Below data format 10 that shows the votes of rare weights.
+        Such a file is served only if the nodes still give it, since the format may have changed.
 """
 
 import asyncio
 import shutil
+import tarfile
 import tempfile
 import time
 import weakref
@@ -19,7 +22,7 @@ from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
-from typing import Generic, TypeVar
+from typing import Generic, NamedTuple, TypeVar
 
 from quorate_client import (
     NotFound,
@@ -28,6 +31,8 @@ from quorate_client import (
     reading_with,
 )
 from quorate_proto.v1.election_pb2 import Election
+from quorate_record.formats import archive, members_copy
+from quorate_record.formats.definition import Definition
 from quorate_web.server.cluster import ClusterClient
 from quorate_web.server.reader import holds, read_token_for
 
@@ -58,6 +63,34 @@ class CachedValue(Generic[A]):
                 self._feed_version = version
             return self._value
 
+    def expire(self) -> None:
+        """Make the next `get` ask the nodes."""
+        self._expires_at = 0.0
+
+
+class RecordFile(NamedTuple):
+    """A record on disk."""
+
+    path: Path
+    has_hashes: bool
+    """Whether it is a members' copy that differs from the full record."""
+    shows_rare_votes: bool
+
+
+def _describe_record(path: Path, definition: Definition) -> RecordFile:
+    """Return what kind of record a file is. Only the archive's headers are read."""
+    with tarfile.open(path) as record:
+        sizes = {member.name: member.size for member in record}
+    if archive.hashes_in(sizes):
+        return RecordFile(path, has_hashes=True, shows_rare_votes=False)
+    vote_counts = [
+        sizes[archive.list_name(layer, weight)] // definition.entry_bytes(layer)
+        for layer, weight in archive.layers_in(sizes)
+        if layer == len(definition.trustees)
+    ]
+    shows_rare_votes = members_copy.is_needed(definition, vote_counts)
+    return RecordFile(path, has_hashes=False, shows_rare_votes=shows_rare_votes)
+
 
 class CachedElection:
     """One election's cached state, notices, record digest and record file."""
@@ -81,7 +114,7 @@ class CachedElection:
         self._client = client
         self._hash = election_hash
         self._folder = folder
-        self._file: Path | None = None
+        self._file: RecordFile | None = None
         self._lock = asyncio.Lock()
 
     async def _read_election(self) -> SealedElection:
@@ -103,17 +136,21 @@ class CachedElection:
         """Return the cluster's time, in seconds since 1970."""
         return await self._clock_offset.get() + time.monotonic()
 
-    async def record(self) -> Path:
+    async def record(self) -> RecordFile:
         """Return the file with the current record."""
         async with self._lock:
+            if self._file is not None and self._file.shows_rare_votes:  # rule 4
+                self.digest.expire()
             digest = await self.digest.get()
-            file = self._folder() / f"{digest.hex()}.qrecord"
-            if file != self._file:
+            path = self._folder() / f"{digest.hex()}.qrecord"
+            if self._file is None or self._file.path != path:
+                election = await self.election.get()
                 with reading_with(self.read_token):
-                    await self._client.fetch_record(self._hash, file)
+                    await self._client.fetch_record(self._hash, path)
+                file = await asyncio.to_thread(_describe_record, path, election.definition)
                 self.delete_record()
                 self._file = file
-            return file
+            return self._file
 
     async def is_deleted(self) -> bool:
         """Return whether the nodes have deleted the record, and remove the cached file if so."""
@@ -132,7 +169,7 @@ class CachedElection:
     def delete_record(self) -> None:
         """Delete the cached record file. Downloads in progress continue."""
         if self._file is not None:
-            self._file.unlink(missing_ok=True)
+            self._file.path.unlink(missing_ok=True)
             self._file = None
 
 

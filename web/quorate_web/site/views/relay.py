@@ -12,6 +12,8 @@ Rule 4. A record is served only if a majority of the nodes has the same, and nev
         its last rows can forbid an opening. It is not served if a restore forbids one.
 Rule 5. For a meeting's tellers, the election is the secret vote whose ballots are being opened.
 Rule 6. An election for members only is read with the token that the nodes give with the relay.
+Rule 7. The record is the members' copy. A page of version 0.7 would refuse its hashes as damage. It
+        does not name the copy, and is told to load the new page.
 """
 
 import asyncio
@@ -45,7 +47,7 @@ from quorate_client.sealed.files import read_record
 from quorate_office.sealed.actions import Opening, read_trustee_file
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.relay_pb2 import GetRelayResponse
-from quorate_record.formats.archive import SUFFIX
+from quorate_record.formats.archive import SUFFIX, is_members_copy
 from quorate_record.formats.definition import Definition
 from quorate_record.trustees.files import Draft, LossObjection
 from quorate_record.trustees.relay import MAX_FILE_BYTES, MAX_OPENING_BYTES, TOKEN_PATTERN, kind_of
@@ -63,6 +65,10 @@ MAX_TRANSFERS = 4
 _RECORD_ATTEMPTS = 6
 _BEARER = re.compile(f"Bearer ({TOKEN_PATTERN})")
 _UNKNOWN_LINK = "This link is not valid. Use the one in your newest mail, or ask the officer."
+_OUTDATED_PAGE = (
+    "The ballots are all opened, and this page is too old to read the record. Nothing is wrong. "
+    "Load the page again from your link."
+)
 _HEADERS = {
     "Access-Control-Allow-Origin": "*",
     "Access-Control-Allow-Headers": "Authorization, Content-Type, If-None-Match",
@@ -166,6 +172,8 @@ async def relay_record(call: _Call) -> Response:
         if known_tag == tag:
             return Response(status_code=304, headers={"ETag": tag})
     content = await _fetch_agreed_record(client, definition)
+    if is_members_copy(content) and call.ctx.query("copy") != "members":  # rule 7
+        raise HTTPException(409, _OUTDATED_PAGE)
     headers = {"ETag": f'"{sha256(content).hexdigest()}"'}
     return Response(content, media_type="application/octet-stream", headers=headers)
 

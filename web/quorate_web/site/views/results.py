@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 
@@ -12,6 +13,7 @@ from quorate_client import (
     ElectionSet,
     ElectionState,
     GetResultsOutcome,
+    QuorateError,
     Results,
     SealedElection,
     reading_with,
@@ -40,6 +42,7 @@ from quorate_web.server.remarks import remarks_for
 from quorate_web.server.removals import find_removal
 from quorate_web.server.request import RequestContext, page, redirect
 from quorate_web.server.settings import Settings
+from quorate_web.site.views.sealed_api import find_election
 
 _FILES = {
     "csv": (write_csv, "text/csv"),
@@ -66,6 +69,8 @@ class ResultPage(Page):
     restored: GetSealedElectionResponse.Restored | None
     electorate: str = ""
     """In base64. In a part of a set, a voter's code for the part follows from it."""
+    is_members_copy: bool = False
+    """Whether the record that the page links to has hashes in place of the votes."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -154,13 +159,15 @@ async def result(ctx: RequestContext) -> Response:
     name = ctx.query("name")
     results = await ctx.client.get_results(name)
     if results.outcome == GetResultsOutcome.AVAILABLE:
-        return ctx.render_page(await _result_page(ctx, name, results))
+        return ctx.render_page(await _result_page(ctx, name, results, links_to_record=True))
     if election_set := await _find_set(ctx, name, results):
         return await _show_set(ctx, election_set)
     return await _show_pending(ctx, name, results)
 
 
-async def _result_page(ctx: RequestContext, name: str, results: Results) -> ResultPage:
+async def _result_page(
+    ctx: RequestContext, name: str, results: Results, *, links_to_record: bool = False
+) -> ResultPage:
     localizer = ctx.site.renderer.localizers[ctx.language]
     translate = localizer.catalogue.gettext
     published = await _read_published(ctx, name, results, ctx.language, localizer.format_end)
@@ -178,7 +185,18 @@ async def _result_page(ctx: RequestContext, name: str, results: Results) -> Resu
         read_token=to_base64(read_token),
         electorate=to_base64(election.electorate) if election else "",
         restored=published.sealed.response.restored if published.sealed else None,
+        is_members_copy=links_to_record and await _has_members_copy(ctx, published.sealed),
     )
+
+
+async def _has_members_copy(ctx: RequestContext, sealed: SealedElection | None) -> bool:
+    """Return whether the record has hashes. A reader's check downloads the same file next."""
+    if sealed is None or sealed.is_deleted or len(sealed.definition.classes) == 1:
+        return False
+    with suppress(QuorateError):  # The result is shown even if its record cannot be had.
+        cached = await find_election(ctx, to_base64(sealed.definition.e))
+        return (await cached.record()).has_hashes
+    return False
 
 
 async def _find_set(ctx: RequestContext, name: str, results: Results) -> ElectionSet | None:

@@ -13,6 +13,8 @@ Rule 5. An election for members only is served to those who send its read token.
         the same, so it does not tell who asks.
 Rule 6. A login brings the ballots that are due. The booth does not say which one it wants, since
         that would tell whether its voter has a fingerprint to check.
+Rule 7. The record is the members' copy, whoever asks. A page of version 0.7 cannot read its hashes,
+        and does not name the copy. It gets an HTTP error, which it shows as no alarm.
 """
 
 import asyncio
@@ -366,12 +368,19 @@ async def _status_json(cached: CachedElection) -> dict[str, object]:
 @page
 async def record(ctx: RequestContext) -> Response:
     """Return the whole record, as it is now. Pages first ask for its size, with HEAD."""
+    copy = ctx.query("copy")
+    if copy not in {"", "members"}:
+        return ctx.show_message(*messages.ONLY_MEMBERS_COPY, status=400)
     if ctx.request.method == "GET" and not ctx.allows(ctx.site.settings.limits.records):
         return rate_limited(ctx)
     cached = await find_election(ctx, ctx.query("e"))
     if await cached.is_deleted():
         return ctx.show_message(*messages.DELETED, status=410)
-    return FileResponse(await cached.record(), media_type="application/octet-stream")
+    file = await cached.record()
+    is_from_script = ctx.request.headers.get("sec-fetch-mode", "navigate") != "navigate"
+    if file.has_hashes and is_from_script and not copy:  # rule 7
+        return ctx.show_message(*messages.OUTDATED_PAGE, status=409)
+    return FileResponse(file.path, media_type="application/octet-stream")
 
 
 ROUTES = [
