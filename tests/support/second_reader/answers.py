@@ -56,7 +56,10 @@ def check_name(name: str) -> None:
 
 
 def check_limits(question: Any) -> None:
-    """Check the canonical form of the fields that limit an answer."""
+    """Check the canonical form of the fields that limit an answer, and of `elects_people`."""
+    if "elects_people" in question:
+        fits(question["elects_people"], "f", "elects_people")
+        must(question["method"] not in ("motion", "dhondt", "sainte-lague"), "elects_people")
     size = len(question["choices"])
     most = size
     if "write_ins" in question:

@@ -12,11 +12,14 @@ from support.second_reader.basis import (
     fits,
     head,
     jcs,
+    leaf,
     must,
     nth,
     parse,
+    pieces,
     raw,
     root,
+    root_over,
     sha,
     signed,
     tag,
@@ -71,6 +74,9 @@ class Ballots(Beginning):
         small = {weight for weight in cast if cast[weight] < d["min_cast"]}
         self.withheld = sorted(small) if d["small"] == "withhold" else []
         self.weights = sorted(cast.keys() - set(self.withheld))
+        has_rare_weight = any(cast[weight] < 10 for weight in self.weights)
+        self.has_members_copy = len(weights) > 1 and has_rare_weight
+        must(self.has_members_copy or not self.is_members_copy, "hashes without a rare weight")
 
     def majority(self, given: Any, message: bytes) -> None:
         count = all_signed(given, "node", self.nodes, lambda _: message)
@@ -78,13 +84,12 @@ class Ballots(Beginning):
 
     def layers(self) -> None:
         self.steps, self.accounts = [sha(self.message)], dict[tuple[int, int], Any]()
+        self.leaves = dict[tuple[int, int], list[bytes]]()
         lists = {w: self.given(w) for w in self.weights}
         before = dict.fromkeys(self.weights, self.message)
         for j in range(1, self.n + 1):
             found = {name for name in self.files if name.startswith(f"layer-{j}/")}
-            wanted = [
-                f"layer-{j}/weight-{w}.{end}" for w in self.weights for end in ("list", "json")
-            ]
+            wanted = [name for w in self.weights for name in self.layer_files(j, w)]
             must(found in (set[str](), set(wanted)), "a layer's files")
             must(not found or len(self.steps) == j, "a layer after one that is not there")
             for w in self.weights if found else ():
@@ -98,27 +103,36 @@ class Ballots(Beginning):
         return [raw(row["ballot"]) for row in self.ballots if row["weight"] == weight]
 
     def layer(self, j: int, w: int, taken: list[bytes], before: bytes) -> list[bytes]:
-        said = parse(self.files[f"layer-{j}/weight-{w}.json"])
+        """Check an opening, and return its entries: none if there are only hashes."""
+        output, account = (self.files[name] for name in self.layer_files(j, w))
+        said = parse(account)
         fits(said, ACCOUNT, "account")
         self.accounts[j, w] = said
-        data = self.files[f"layer-{j}/weight-{w}.list"]
-        size = self.d["padded"] + 48 * (self.n - j)
-        must(len(data) % size == 0 and (said["layer"], said["weight"]) == (j, w), "a list")
-        entries = [data[at : at + size] for at in range(0, len(data), size)]
+        must((said["layer"], said["weight"]) == (j, w), "a list")
+        if self.is_hashed(j):
+            entries = []
+            leaves = pieces(output, 32)
+            is_intact = len(leaves) == said["kept"] and b64(root_over(leaves)) == said["after"]
+            must(is_intact, "hashes that are not intact")
+            must(len(set(leaves)) == len(leaves), "a leaf twice")
+        else:
+            entries = pieces(output, self.d["padded"] + 48 * (self.n - j))
+            leaves = list(map(leaf, entries))
+        self.leaves[j, w] = leaves
         unopened = [raw(each) for each in said["unopened"]]
         copies = said["copies"]
         must(all(a < b for a, b in pairwise(entries)), "the list's order")
         must(unopened == sorted(unopened) and not Counter(unopened) - Counter(taken), "unopened")
         copied = [raw(each["entry"]) for each in copies]
-        must(copied == sorted(set(copied)) and set(copied) <= set(entries), "copies")
+        must(copied == sorted(set(copied)) and set(map(leaf, copied)) <= set(leaves), "copies")
         must(all(each["count"] > 1 for each in copies), "copies")
         surplus = sum(each["count"] - 1 for each in copies)
-        numbers = [len(taken), len(entries), len(unopened), surplus]
+        numbers = [len(taken), len(leaves), len(unopened), surplus]
         must(numbers[0] == sum(numbers[1:]), "the numbers")
         must(
             [said["taken"], said["kept"], said["surplus"]] == [*numbers[:2], surplus], "the numbers"
         )
-        roots = [root(taken), root(entries), root(unopened), root([jcs(each) for each in copies])]
+        roots = [root(taken), root_over(leaves), root(unopened), root(list(map(jcs, copies)))]
         must([said["before"], said["after"]] == [b64(each) for each in roots[:2]], "the roots")
         message = tag("opening") + self.e + u(8, j) + u(64, w) + b"".join(roots)
         message += b"".join(u(64, number) for number in numbers) + sha(before)

@@ -104,15 +104,28 @@ def fits(value: Any, shape: Any, where: str = "") -> None:
         must(type(value) is (str if shape == "s" else bool), f"{where}: a text or a flag")
 
 
+def pieces(data: bytes, size: int) -> list[bytes]:
+    must(len(data) % size == 0, "the length of a list")
+    return [data[at : at + size] for at in range(0, len(data), size)]
+
+
+def leaf(entry: bytes) -> bytes:
+    return sha(b"\0" + entry)
+
+
 def root(entries: Sequence[bytes]) -> bytes:
-    if not entries:
+    return root_over(list(map(leaf, entries)))
+
+
+def root_over(leaves: Sequence[bytes]) -> bytes:
+    if not leaves:
         return sha(b"")
-    if len(entries) == 1:
-        return sha(b"\0" + entries[0])
+    if len(leaves) == 1:
+        return leaves[0]
     split = 1
-    while split * 2 < len(entries):
+    while split * 2 < len(leaves):
         split *= 2
-    return sha(b"\1" + root(entries[:split]) + root(entries[split:]))
+    return sha(b"\1" + root_over(leaves[:split]) + root_over(leaves[split:]))
 
 
 def head(entries: Sequence[bytes]) -> dict[str, Any]:
@@ -148,7 +161,7 @@ def reached(entry: bytes, index: int, size: int, path: Iterable[bytes]) -> bytes
     must(index < size, "an index")
     fn = index
     sn = size - 1
-    found = sha(b"\0" + entry)
+    found = leaf(entry)
     for each in path:
         must(sn, "a path that is too long")
         if fn & 1 or fn == sn:

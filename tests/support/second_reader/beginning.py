@@ -39,6 +39,7 @@ class Beginning:
 
     def __init__(self, files: dict[str, bytes]) -> None:
         self.files = files
+        self.is_members_copy = any(name.endswith(".hashes") for name in files)
         self.d = d = parse(files["definition.json"])
         fits(d, WITH_ELECTORATE if "codes" in d else DEFINITION, "definition")
         self.groups = electorate.KINDS if "codes" in d else d["groups"]
@@ -65,6 +66,14 @@ class Beginning:
         must(not data or data.endswith(b"\n"), f"{name}: the last line")
         return data.split(b"\n")[:-1]
 
+    def is_hashed(self, j: int) -> bool:
+        return self.is_members_copy and j == self.n
+
+    def layer_files(self, j: int, weight: int) -> list[str]:
+        """Return the names of a layer's output and of its account."""
+        output = "hashes" if self.is_hashed(j) else "list"
+        return [f"layer-{j}/weight-{weight}.{end}" for end in (output, "json")]
+
     def contents(self) -> None:
         names = list(self.files)
         layered = range(1, 8)
@@ -81,15 +90,10 @@ class Beginning:
         order += ["board.jsonl", "board.json"]
         for j in layered:
             for weight in sorted(weights):
-                order += [f"layer-{j}/weight-{weight}.list", f"layer-{j}/weight-{weight}.json"]
+                order += self.layer_files(j, weight)
         order += ["outcome.json", "outcome-signatures.json", "final.json", "actions.jsonl"]
         must(names == [name for name in order if name in self.files], "the order of files")
-        listed = [
-            {"name": name, "sha256": b64(sha(data)), "size": len(data)}
-            for name, data in list(self.files.items())[1:]
-        ]
-        said = {"election": b64(self.e), "files": listed, "version": 1}
-        must(self.files["record.json"] == jcs(said), "record.json")
+        must(self.files["record.json"] == contents_of(self.e, self.files), "record.json")
 
     def definition(self) -> None:
         d = self.d
@@ -272,6 +276,15 @@ class Beginning:
             must(signed(raw(key), message, raw(signature)), "new keys are not signed")
         self.enter(said)
         who.update(ballot_key=said["ballot_key"], version=said["version"], own=True)
+
+
+def contents_of(e: bytes, files: dict[str, bytes]) -> bytes:
+    """Return `record.json`, which is the first of the files."""
+    listed = [
+        {"name": name, "sha256": b64(sha(data)), "size": len(data)}
+        for name, data in list(files.items())[1:]
+    ]
+    return jcs({"election": b64(e), "files": listed, "version": 1})
 
 
 def issued(by: x509.Certificate, certificate: x509.Certificate) -> bool:

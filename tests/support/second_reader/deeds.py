@@ -18,6 +18,7 @@ from support.second_reader.basis import (
     tag,
     u,
 )
+from support.second_reader.results import check_readable
 from support.second_reader.rules import candidates
 from support.second_reader.shapes import ACTS, BY_NODE, CALLS, CLUSTERS, ROW
 from support.second_reader.write_ins import check_listed_names
@@ -46,7 +47,8 @@ class Deeds(Ballots):
         opened = outcome is not None and any(name.startswith("layer") for name in self.files)
         counted = len(self.rows) if not opened else parse(outcome)["actions"]["count"]
         for place, row in enumerate(self.rows):
-            self.complete = self.n if place >= counted else self.complete
+            self.is_counted = place >= counted
+            self.complete = self.n if self.is_counted else self.complete
             fits(row, ROW, "row")
             must(len(raw(row["by"])) in (0, 16) and len(raw(row["id"])) in (0, 16), "by, id")
             must(not row["id"] or row["id"] not in ids, "an id twice")
@@ -126,10 +128,18 @@ class Deeds(Ballots):
     def on_write_ins(self, row: Any, said: Any) -> None:
         must(self.outcome_row and self.final is None, "a review at another time")
         must(not self.reviews, "a second review")
-        results = parse(self.files["outcome.json"])["questions"]
-        expected = [result["id"] for result in results if "write_ins" in result]
         reviewed = [review["question"] for review in said["questions"]]
-        must(reviewed and reviewed == expected, "the questions of a review")
+        must(reviewed, "a review of no question")
+        if self.is_members_copy:
+            for review in said["questions"]:
+                question = self.questions[review["question"]]
+                must("write_ins" in question, "a review of a question without write-ins")
+                must(all(len(pair) == 2 for pair in review["accepted"]), "a spelling and its name")
+                check_readable(question, review["result"], is_reviewed=True)
+        else:
+            results = parse(self.files["outcome.json"])["questions"]
+            expected = [result["id"] for result in results if "write_ins" in result]
+            must(reviewed == expected, "the questions of a review")
         self.reviews = dict(zip(reviewed, said["questions"], strict=True))
         if self.d["version"] >= 6:
             self.reviewed_at = row["at"]
@@ -217,7 +227,8 @@ class Deeds(Ballots):
         message = tag("lost") + self.e + u(8, j) + u(8, r) + raw(said["step"]) + raw(row["id"])
         must(signed(nth(self.trustees, r), message, raw(said["signature"])), "who shall open")
         must(all(self.standing(each["by"]) for each in self.standing(j)), "a second loss")
-        self.losses.append({**said, "id": row["id"], "here": False, "act": self.act_message})
+        loss = {"id": row["id"], "here": False, "act": self.act_message, "late": self.is_counted}
+        self.losses.append(said | loss)
         lost = {each["layer"] for each in self.losses if not each["here"]}
         must(len(lost) <= self.n - self.t, "too many losses")
 
@@ -236,7 +247,7 @@ class Deeds(Ballots):
         evidence = [raw(each) for each in said["evidence"]]
         must(evidence == sorted(set(evidence)), "the order of evidence")
         must(nth(self.steps, said["layer"]) == raw(said["step"]), "go-on at another step")
-        self.go_ons.append(said)
+        self.go_ons.append(said | {"late": self.is_counted})
 
     def on_outcome(self, row: Any, _: Any) -> None:
         must(self.outcome_row is None, "a second outcome")
@@ -254,10 +265,15 @@ class Deeds(Ballots):
     def on_annul(self, row: Any, _: Any) -> None:
         self.final = self.final or row
 
+    def in_time(self, said: Any) -> bool:
+        """Return whether a row is within the head of the outcome, if that is published."""
+        return self.outcome_row is None or not said["late"]
+
     def check_helpers(self) -> None:
         """Opening for another trustee needs a loss that stands, and exactly t helpers."""
         if self.board is None:
             return
+        self.losses = list(filter(self.in_time, self.losses))
         by = {j: said["by"] for (j, _), said in self.accounts.items()}
         people = {
             (j, *(each["trustee"] for each in said["helpers"]))
@@ -293,6 +309,7 @@ class Deeds(Ballots):
             lost = len(said["unopened"]) + said["surplus"]
             goes_on = len(self.steps) > j + 1 or (counted and len(self.steps) > j)
             if lost > 3 and lost * 100 > said["taken"] and goes_on:
-                must(any(each["layer"] == j + 1 for each in self.go_ons), "great losses")
+                go_ons = [each for each in self.go_ons if j == self.n or self.in_time(each)]
+                must(any(each["layer"] == j + 1 for each in go_ons), "great losses")
         let_go = {each for go_on in self.go_ons for each in go_on["evidence"]}
         must(not counted or set(self.differs) <= let_go, "a ballot that differs")

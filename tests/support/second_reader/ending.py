@@ -16,6 +16,7 @@ from support.second_reader.basis import (
     fits,
     head,
     jcs,
+    leaf,
     must,
     parse,
     raw,
@@ -23,8 +24,10 @@ from support.second_reader.basis import (
     tag,
     u,
 )
+from support.second_reader.beginning import contents_of
 from support.second_reader.deeds import Deeds
 from support.second_reader.doubts import Doubt
+from support.second_reader.results import check_readable
 from support.second_reader.rules import COUNTED_HERE, People, quorum_of, result_of
 from support.second_reader.shapes import BY_NODE, BY_TRUSTEE, HEAD, ROW
 
@@ -59,21 +62,42 @@ def undecided(archive: bytes) -> list[str]:
     return [it["id"] for it, result in counted if Doubt(it, result, *people).is_undecided()]
 
 
+def members_copy(archive: bytes) -> bytes | None:
+    """Return the members' copy of a valid full record, or None if members get the full record."""
+    record = Record(files_of(archive))
+    record.check()
+    if len(record.steps) <= record.n or not record.has_members_copy:
+        return None
+    weights = {f"layer-{record.n}/weight-{weight}.list": weight for weight in record.weights}
+    files = dict[str, bytes]()
+    for name, data in record.files.items():
+        if name in weights:
+            hashes = b"".join(record.leaves[record.n, weights[name]])
+            files[name.replace(".list", ".hashes")] = hashes
+        else:
+            files[name] = data
+    return archive_of(files | {"record.json": contents_of(record.e, files)})
+
+
+def archive_of(files: dict[str, bytes]) -> bytes:
+    written = b""
+    for name, data in files.items():
+        info = tarfile.TarInfo(name)
+        info.size = len(data)
+        written += info.tobuf(tarfile.USTAR_FORMAT) + data + bytes(-len(data) % 512)
+    written += bytes(1024)
+    return written + bytes(-len(written) % 10240)
+
+
 def files_of(archive: bytes) -> dict[str, bytes]:
     """Read the archive, and write it again: there is one way."""
     files: dict[str, bytes] = {}
-    written = b""
     with tarfile.open(fileobj=io.BytesIO(archive)) as record:
         for member in record:
             found = record.extractfile(member)
             must(found is not None and member.name not in files, "a file")
             files[member.name] = found.read() if found else b""
-            info = tarfile.TarInfo(member.name)
-            info.size = len(files[member.name])
-            written += info.tobuf(tarfile.USTAR_FORMAT) + files[member.name]
-            written += bytes(-len(written) % 512)
-    written += bytes(1024)
-    must(written + bytes(-len(written) % 10240) == archive, "the archive is written otherwise")
+    must(archive_of(files) == archive, "the archive is written otherwise")
     return files
 
 
@@ -154,8 +178,15 @@ class Record(Deeds):
         rows = [jcs(row) for row in self.rows[: said["actions"]["count"]]]
         must(head(rows) == said["actions"] and said["withheld"] == self.withheld, "the head")
         must(len(rows) >= self.board["actions"]["count"], "a head from before the close")
+        is_annulled = self.final is not None and self.final["what"] == "annul"
+        must(not is_annulled or jcs(self.final) not in rows, "a count after the annulment")
         self.rules(said)
-        self.count(said)
+        if self.is_members_copy:
+            must(self.outcome_row is not None, "an outcome that no node has signed")
+            self.without_votes(said)
+        else:
+            self.with_votes(said)
+            self.count(said)
         if self.outcome_row is not None:
             signatures = parse(self.files["outcome-signatures.json"])
         elif "outcome-signatures.json" in self.files:
@@ -188,10 +219,23 @@ class Record(Deeds):
         return {name: People(*pair) for name, pair in totals.items()}
 
     def rules(self, said: Any) -> None:
-        """Check what needs no count: turnout, quorums, withdrawals, and that ties were ties."""
+        """Check what both copies show: the turnout, and that casting votes decided ties."""
         voted, entitled = self.turnout()
         stated = [voted._asdict(), entitled._asdict()] if self.d["version"] >= 3 else [None, None]
         must(jcs([said.get("voted"), said.get("electorate")]) == jcs(stated), "the turnout")
+        for found, question in zip(said["questions"], self.d["questions"], strict=True):
+            must(question["id"] not in self.decided or found["decision"] == "tied", "no tie")
+
+    def without_votes(self, said: Any) -> None:
+        leaves = {each for weight in self.weights for each in self.leaves[self.n, weight]}
+        for entry in map(raw, said["invalid"]):
+            must(leaf(entry) in leaves and self.vote(entry) is None, "the invalid ones")
+        for found, question in zip(said["questions"], self.d["questions"], strict=True):
+            check_readable(question, found)
+
+    def with_votes(self, said: Any) -> None:
+        """Check the quorums and withdrawals, also of methods that are not counted here."""
+        voted, entitled = self.turnout()
         for found, question in zip(said["questions"], self.d["questions"], strict=True):
             quorum = quorum_of(question, voted, entitled, **self.presence())
             gone = self.withdrawn[question["id"]]
@@ -201,7 +245,6 @@ class Record(Deeds):
             must(jcs(found.get("withdrawn", [])) == jcs(sorted(gone)), "the withdrawn")
             must(not set(gone) & set(found.get("elected", ())), "elected after a withdrawal")
             must("casting_vote" not in found, "a casting vote in the outcome")
-            must(question["id"] not in self.decided or found["decision"] == "tied", "no tie")
 
     def count(self, said: Any) -> None:
         votes = list[tuple[Any, int]]()

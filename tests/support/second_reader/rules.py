@@ -40,7 +40,7 @@ def needs_version_5(question: Any) -> bool:
 
 def needs_version_6(question: Any) -> bool:
     is_new_kind = question["method"] == "cumulative" or not candidates(question)
-    return "write_ins" in question and is_new_kind
+    return "elects_people" in question or ("write_ins" in question and is_new_kind)
 
 
 def newer_versions(questions: Any) -> list[int]:

@@ -17,16 +17,9 @@ from support.trust import members_copy as copy_vectors
 from support.trust.versions import FOLDER, MAKERS, OF_OUTCOME, parties_of, values_of
 
 COPY_VALUES = json.loads(copy_vectors.VALUES.read_bytes())
-UNTAUGHT = {
-    "version-6-elects-people": pytest.mark.xfail(
-        strict=True, reason="the second reader does not know that elects_people needs version 6"
-    )
-}
 
 
-@pytest.mark.parametrize(
-    "name", [pytest.param(name, marks=UNTAUGHT.get(name, ())) for name in MAKERS]
-)
+@pytest.mark.parametrize("name", MAKERS)
 def test_a_record_passes_both_readers_with_its_published_values(name):
     written = (FOLDER / f"{name}.qrecord").read_bytes()
     assert values_of(written) == json.loads((FOLDER / f"{name}.json").read_bytes())
