@@ -144,7 +144,12 @@ def desk(  # noqa: PLR0913  one argument per option
         ),
     ] = None,
     site: Annotated[
-        str | None, _hosted_option("--site", "URL", "The address of the voting site.")
+        list[str] | None,
+        _hosted_option(
+            "--site",
+            "URL",
+            "The voting site, to which all links lead. Repeat it for further addresses on letters.",
+        ),
     ] = None,
     portal_url: Annotated[
         str | None,
@@ -197,7 +202,7 @@ def desk(  # noqa: PLR0913  one argument per option
             ("--public-url", public_url),
             ("--listen", listen or DEFAULT_LISTEN),
             ("--folder", folder or Path.cwd()),
-            ("--site", site),
+            *(("--site", address) for address in site or ()),
             ("--portal-url", portal_url),
             ("--portal-listen", portal_address),
             *(("--trusted-proxy", proxy) for proxy in trusted_proxy or ()),

@@ -37,6 +37,7 @@ from quorate_office.mail.printing import (
     prepare_letters,
 )
 from quorate_office.organisation.mail_account import SettingError
+from quorate_office.organisation.operator_site import refuse_other_site
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import CodeList, Letter, open_codes
 
@@ -146,6 +147,11 @@ def letters(  # noqa: PLR0913 - what letters differ in
     --contact "Ada, 030 1234567" --site https://vote.example.org
     """
     stored = Organisation.load(codes.parent)
+    try:
+        for address in site or ():
+            refuse_other_site(codes.parent, address)
+    except SettingError as error:
+        raise typer.BadParameter(str(error), param_hint="--site") from None
     if not site:
         stored_site = stored.with_hosted_site(codes.parent).site
         site = [stored_site] if stored_site else None

@@ -1,6 +1,6 @@
 """`quorate organisation`: the settings that letters, mail and the desk share."""
 
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from pathlib import Path
 from typing import Annotated
 
@@ -20,6 +20,7 @@ from quorate_office.mail.microsoft import sign_in_of
 from quorate_office.mail.providers import keeps_sent_mail
 from quorate_office.organisation.mail_account import check_line
 from quorate_office.organisation.microsoft_account import Cloud, load_cloud, save_cloud
+from quorate_office.organisation.operator_site import operator_site, refuse_other_site
 from quorate_office.organisation.settings import MAX_LOGO_BYTES, Organisation, load_password
 
 app = typer.Typer(help="Set your organisation's name, voting site and mail account once.")
@@ -151,6 +152,7 @@ def set_(  # noqa: PLR0913 - one for each setting
     change(Organisation.load(folder))
     former_cloud = load_cloud(folder)
     with as_option_error():
+        refuse_other_site(folder, url)
         cloud = former_cloud.changed(
             microsoft_authority,
             smtp=microsoft_smtp,
@@ -221,6 +223,7 @@ def _microsoft_settings(folder: Path, organisation: Organisation) -> dict[str, s
 def _print_settings(folder: Path, *, as_json: bool) -> None:
     """Print the settings. Of the password and the heartbeat's URL, it shows no secret part."""
     organisation = Organisation.load(folder)
+    organisation = replace(organisation, site=operator_site(folder) or organisation.site)
     has_password = bool(load_password(folder))
     alerts = load_alerts(folder)
     recipients = alerts.recipients(organisation)

@@ -17,6 +17,7 @@ from quorate_common.commands import command_output
 from quorate_office.mail import Mailer
 from quorate_office.mail.microsoft import sign_in_of
 from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.organisation.operator_site import refuse_other_site
 from quorate_office.organisation.settings import Organisation, load_password
 from quorate_office.roll.credentials import CODES_FILE
 
@@ -60,6 +61,7 @@ class MailOptions:
     def mailer(self, *, may_ask: bool = True) -> Mailer:
         """Return the folder's mailer. `may_ask` allows a prompt for a missing password."""
         folder = self.codes_file.parent
+        refuse_other_site(folder, self.url)
         stored = Organisation.load(folder)
         is_other_host = self._names_other_host(stored.mail)
         # The stored login and limits belong to the stored server.

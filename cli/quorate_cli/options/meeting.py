@@ -14,6 +14,7 @@ from quorate_client import Client, LocalError, Meeting
 from quorate_office.meetings import weighting
 from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.votes import find_item
+from quorate_office.organisation.operator_site import refuse_other_site
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import CODES_FILE, CodeList, open_codes
 from quorate_office.roll.directory import Directory, Member
@@ -43,6 +44,7 @@ def organisation_of(codes: Path | None, url: str | None) -> Organisation:
     """Return the stored settings, with the address of a voting site. `url` overrides it."""
     folder = officer_folder(codes)
     with as_option_error():
+        refuse_other_site(folder, url)
         organisation = with_given(Organisation.load(folder).with_hosted_site(folder), site=url)
     if not organisation.site:
         raise typer.BadParameter("--url is missing: the address of the voting site")

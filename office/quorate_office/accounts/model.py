@@ -215,6 +215,7 @@ class Accounts:
     answered: dict[str, float] = field(default_factory=dict[str, float])
     projector_links: list[ProjectorLink] = field(default_factory=list[ProjectorLink])
     portal_url: str = ""
+    further_site_urls: list[str] = field(default_factory=list[str])
 
     def named(self, name: str) -> Officer | None:
         """Return the officer of this name."""

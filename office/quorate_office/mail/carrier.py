@@ -4,6 +4,7 @@ import time
 from collections import defaultdict
 from collections.abc import Callable, Generator, Mapping, Sequence
 from contextlib import closing, contextmanager
+from dataclasses import replace
 from datetime import UTC, datetime
 from functools import cache
 from pathlib import Path
@@ -32,6 +33,7 @@ from quorate_office.mail.smtp import SmtpTransport
 from quorate_office.mail.writer import LateWriter
 from quorate_office.organisation.mail_account import MailAccount, parse_email
 from quorate_office.organisation.microsoft_account import SignIn
+from quorate_office.organisation.operator_site import operator_site
 from quorate_office.organisation.settings import Organisation, load_password
 from quorate_office.roll.credentials import CODES_FILE
 
@@ -70,7 +72,9 @@ class Carrier:
     ) -> None:
         if organisation is None:
             sharing.refresh(folder)  # another desk may have changed the account
-        self.organisation = organisation or Organisation.load(folder)
+        settings = organisation or Organisation.load(folder)
+        site = operator_site(folder)
+        self.organisation = replace(settings, site=site) if site else settings
         self._folder = folder
         self._queue_folder = folder / QUEUE_FOLDER
         self.codes = codes or folder / CODES_FILE

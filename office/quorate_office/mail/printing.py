@@ -37,6 +37,7 @@ from quorate_office.mail.meeting_mail import MeetingMail, find_meeting_mail, fin
 from quorate_office.mail.printed import Printed
 from quorate_office.mail.queue import Kind
 from quorate_office.organisation.mail_account import check_line, checking
+from quorate_office.organisation.operator_site import operator_sites
 from quorate_office.organisation.settings import MAX_NAME_CHARS, Organisation, change_settings
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.directory import Directory
@@ -55,7 +56,7 @@ class Order:
     Attributes:
         organisation: the sender.
         contact: whom voters can ask.
-        sites: the addresses of the voting site, as typed.
+        sites: the addresses of the voting site, as typed. The operator's replace them.
         election: the name of an election or meeting, or an election from a file. None is for all
             future elections.
         only: login ids as typed. Nobody else gets a letter.
@@ -220,10 +221,11 @@ def prepare_letters(client: Client | None, codes: CodeList, order: Order) -> Let
     """
     check_line("organisation", order.organisation, MAX_NAME_CHARS)
     check_line("contact", order.contact)
-    with checking("sites"):
-        sites = tuple(parse_root_url(site, allow_lan=True) for site in order.sites)
-    only = {_listed_login(codes, typed) for typed in order.only} or None
     folder = codes.path.parent
+    with checking("sites"):
+        addresses = operator_sites(folder) or order.sites
+        sites = tuple(parse_root_url(address, allow_lan=True) for address in addresses)
+    only = {_listed_login(codes, typed) for typed in order.only} or None
     election, is_verified, identity, meeting, readers = _find_subject(client, codes, order)
     name = election.name if election else None
     mailer = Mailer(folder)

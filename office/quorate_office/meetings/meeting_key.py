@@ -270,7 +270,9 @@ def _read_contacts(folder: Path, terms: MeetingTerms) -> Contacts:
     name = _contacts_name(terms)
     with Store(folder, create=False) as store:
         content = Documents(store, TELLERS).get(name)
-    return Contacts() if content is None else Contacts.read(content, folder / name)
+    contacts = Contacts.read(content, folder / name)
+    contacts.lead_to(contacts.site, folder)
+    return contacts
 
 
 def _contacts_name(terms: MeetingTerms) -> str:

@@ -26,7 +26,6 @@ from quorate_client.files.io import read_file, read_toml, write_file
 from quorate_common.files.writing import PUBLIC
 from quorate_common.messages import Message
 from quorate_counting.publishing.code_count import Way
-from quorate_office.accounts.store import AccountStore
 from quorate_office.disclosures import EVERYBODY, record_disclosure
 from quorate_office.i18n import (
     DESK_LANGUAGES,
@@ -43,6 +42,7 @@ from quorate_office.letters.mailing import LetterElection, Mailing, parse_root_u
 from quorate_office.organisation.colour import COLOUR_PATTERN, MIN_CONTRAST, contrast_with_white
 from quorate_office.organisation.mail_account import MailAccount, SettingError, check_line, checking
 from quorate_office.organisation.microsoft_account import SignIn, get_sign_in, put_sign_in
+from quorate_office.organisation.operator_site import operator_site
 from quorate_office.store.database import Store
 from quorate_office.store.released import Documents
 from quorate_office.store.schema.documents import (
@@ -135,9 +135,9 @@ class Organisation:
     def with_hosted_site(self, folder: Path) -> "Organisation":
         """Return the settings with the `site` that links lead to now. Raises LocalError.
 
-        That is the one on a hall's network, or else this one, or else the hosted desk's.
+        That is the operator's, or else the one on a hall's network, or else this one.
         """
-        site = lan_url(folder) or self.site or AccountStore(folder).current().site_url
+        site = operator_site(folder) or lan_url(folder) or self.site
         return replace(self, site=site)
 
     def save(self, folder: Path) -> None:

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Self
 
 from quorate_client import LocalError
+from quorate_office.organisation.operator_site import operator_site
 
 PAGE = "trustee/"
 _TOKEN_BYTES = 32
@@ -56,6 +57,18 @@ class Contacts:
             return cls(**stored | {"trustees": trustees})
         except (AttributeError, KeyError, TypeError, ValueError):
             raise LocalError(f"{file}: is damaged; delete it, and send new links") from None
+
+    def lead_to(self, site: str, folder: Path) -> None:
+        """Let the links lead to the operator's site, or else to `site`, which ends with a slash.
+
+        An empty `site` stays empty, since it means that there are no links yet.
+        """
+        if site and (fixed_site := operator_site(folder)):
+            site = f"{fixed_site}/"
+        if site != self.site:  # the links have changed, so all are mailed again
+            for contact in self.trustees.values():
+                contact.mailed.clear()
+        self.site = site
 
     @property
     def written(self) -> bytes:

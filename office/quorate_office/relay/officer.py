@@ -132,7 +132,9 @@ class TrusteeRelay:
 
     def contacts(self) -> Contacts:
         """Return the trustees' addresses and the state of their mail."""
-        return Contacts.read(self.setup.links(), self.setup.links_file)
+        contacts = Contacts.read(self.setup.links(), self.setup.links_file)
+        contacts.lead_to(contacts.site, self.setup.file.parent)
+        return contacts
 
     def links(self) -> dict[str, str]:
         """Return each trustee's link, by name."""
@@ -162,10 +164,7 @@ class TrusteeRelay:
                 if contacts.trustees[name].email not in {"", email}:
                     self._replace_link(contacts, name)
                 contacts.trustees[name].email = email
-            if site != contacts.site:  # the links have changed, so all are mailed again
-                for contact in contacts.trustees.values():
-                    contact.mailed.clear()
-            contacts.site = site
+            contacts.lead_to(site, self.setup.file.parent)
         self.advance(client)
 
     def renew_link(self, client: Client, name: str) -> None:

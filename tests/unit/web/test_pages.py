@@ -17,6 +17,7 @@ LAYOUT_VARIABLES = {
     *("assumed_zone", "practising", "hosted", "may", "officer", "sharing", "shows_all"),
     *("sign_in_with", "served_site", "lan_url", "local_site", "invited_site", "section"),
     *("guide", "id", "again", "root", "voting_site", "styles", "inline_styles", "movable_login"),
+    "operator_sites",
 }
 """The request contexts add these to every page."""
 READ_BY_THE_CONTEXT = {"is_secret"}

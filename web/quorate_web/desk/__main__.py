@@ -23,6 +23,7 @@ from quorate_common.memory import reuse_freed_memory
 from quorate_common.output_queue import queue_output
 from quorate_common.watchdog import watchdog
 from quorate_office import sharing
+from quorate_office.organisation.operator_site import forget_operator_site
 from quorate_web.desk import jobs
 from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
@@ -86,6 +87,9 @@ def _run(args: argparse.Namespace) -> None:
         jobs.running(desk, partial(stop_servers, [server])),
         suppress(KeyboardInterrupt),
     ):
+        if desk.served_site:
+            with suppress(LocalError):  # the pages report a store that cannot be changed
+                forget_operator_site(desk.folder)
         server.run(sockets=[listener])
 
 

@@ -9,7 +9,7 @@ import secrets
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
-from functools import wraps
+from functools import partial, wraps
 from hashlib import sha256
 from typing import TypeVar, cast
 
@@ -40,6 +40,7 @@ from quorate_office.folder_pins import FolderDisplacedError
 from quorate_office.i18n import DESK_LANGUAGES, SOURCE_LANGUAGE, translations
 from quorate_office.jobs.folder_watch import check_folder_in_place
 from quorate_office.lan import lan_url
+from quorate_office.organisation.operator_site import operator_site, operator_sites
 from quorate_office.roll.directory import Directory
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_web.desk.fields import DeskForm
@@ -254,6 +255,11 @@ class DeskContext(RequestContext):
         """Respond with a page that gets none of the desk's variables, and is never stored."""
         return super().render_page(page, status)
 
+    def form_with_site(self, field: str) -> DeskForm:
+        """Return the form. If the operator has set a site, that is the value of its `field`."""
+        site = operator_site(self.desk.folder)
+        return DeskForm({**self.form.fields, field: [site]}) if site else self.form
+
     def _navigation_variables(self) -> dict[str, object]:
         """Return the current entry of the navigation, and the guide. A page may replace both."""
         path = self.request.url.path
@@ -278,6 +284,7 @@ class DeskContext(RequestContext):
             "lan_url": lan,
             "local_site": desk.served_site if is_site_local else "",
             "invited_site": lan or desk.organisation.site,
+            "operator_sites": partial(operator_sites, desk.folder),  # few pages need to read them
         }
 
     def _asks_browser_for_zone(self) -> bool:

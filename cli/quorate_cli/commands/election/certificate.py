@@ -19,6 +19,7 @@ from quorate_office.code_count import count_in_folder
 from quorate_office.election_sets import find_whole, require_announced
 from quorate_office.i18n import Edge, translations
 from quorate_office.named_votes import find_roll_call
+from quorate_office.organisation.operator_site import operator_site
 from quorate_office.publishing import fetch_publication, with_tellers, word_certificate
 from quorate_office.rounds import with_rounds
 from quorate_office.set_results import certificate_of_set, list_parts
@@ -88,7 +89,8 @@ def certificate(  # noqa: PLR0913 - one argument per option
             client, election, results, language=language_tag, format_end=format_end
         )
         publication = with_tellers(client, Path(), publication)
-        result_page = f"{stored.site.rstrip('/')}/result" if stored.site else ""
+        site = operator_site(Path()) or stored.site
+        result_page = f"{site.rstrip('/')}/result" if site else ""
         publication = with_rounds(client, publication, result_page)
         profile = settings.profile()
         is_officer = profile.lab or bool(profile.officers)

@@ -22,6 +22,7 @@ from quorate_counting.display import quoted
 from quorate_counting.shares import WeightUnit
 from quorate_office.elections import corrections
 from quorate_office.letters.mailing import parse_root_url
+from quorate_office.organisation.operator_site import refuse_other_site
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.electorates import export
 from quorate_office.roll.electorates.announced import Electorate
@@ -196,6 +197,7 @@ def link(settings: Settings, election: ElectionArgument, url: UrlOption = None) 
     Example: quorate election link board > auditor-link.txt
     """
     with as_option_error():
+        refuse_other_site(Path(), url)
         site = url or Organisation.load(Path()).with_hosted_site(Path()).site
     if not site:
         raise LocalError("the address of the voting site is not set; give it with --url")

@@ -9,7 +9,7 @@ import typer
 from quorate_cli.commands.election.sealed_setup import FileArgument, next_step
 from quorate_cli.options.actions import require_done
 from quorate_cli.options.common import Settings, name_option, with_settings
-from quorate_cli.options.mail_account import UrlOption
+from quorate_cli.options.mail_account import UrlOption, as_option_error
 from quorate_cli.options.mailer import mailer_beside
 from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
@@ -18,6 +18,7 @@ from quorate_cli.output.mail import warn_of_local_links
 from quorate_client import Client, LocalError, NotDone, Unknown
 from quorate_common.address import is_local_url
 from quorate_office.mail import Mailer
+from quorate_office.organisation.operator_site import refuse_other_site
 from quorate_office.relay.officer import POLL_S, Progress, TrusteeRelay
 from quorate_office.relay.turns import Task
 from quorate_office.sealed import opening
@@ -78,6 +79,8 @@ def trustees(  # noqa: PLR0913 - one argument per option
 
     Example: quorate election trustees board.toml --email Ada=ada@example.org --watch
     """
+    with as_option_error():
+        refuse_other_site(file.parent, url)
     relay = TrusteeRelay(file)
     mailer = mailer_beside(file)
     addresses = dict(map(_parse_address, emails or ()))

@@ -113,6 +113,7 @@ def test_options_that_do_not_go_together_are_refused(terminal, words, problem):
         ("--trusted-proxy caddy", "not an IP address"),
         (f"--site {DESK}/", "is the voting site"),
         ("--public-url http://desk.example.org", "need HTTPS"),
+        ("--site http://vote.example.org", "--site: http://vote.example.org: must begin with"),
     ],
 )
 def test_an_unsafe_desk_does_not_start(capsys, words, problem):

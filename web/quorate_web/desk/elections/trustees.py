@@ -56,7 +56,7 @@ async def invite(ctx: DeskContext) -> Response:
     """Store the trustees' addresses and make their links. A job sends the mails."""
     relay = _relay(ctx)
     try:
-        form = parse_invitation(ctx.form)
+        form = parse_invitation(ctx.form_with_site("site"))
     except FormError as invalid:
         return await show_setup(ctx, relay.setup.file.name, errors=invalid.errors)
     await ctx.desk.run(lambda client: relay.invite(client, form.site, form.addresses))

@@ -35,6 +35,8 @@ from quorate_office.accounts.address import (
     parse_public_url,
 )
 from quorate_office.accounts.model import Accounts
+from quorate_office.letters.mailing import parse_root_url
+from quorate_office.organisation.operator_site import serving
 from quorate_office.organisation.settings import Organisation
 from quorate_web.desk import jobs
 from quorate_web.desk.__main__ import load_officer_profile, stop_servers
@@ -70,10 +72,14 @@ class _Options:
     desk: _Listener
     portal: _Listener | None
     """The members' public pages, which the same process serves on another listener."""
-    site: str
-    """The voting site's origin, or ""."""
+    sites: tuple[str, ...]
+    """The voting site's origins, the main one first."""
     folder: Path
     as_json: bool
+
+    @property
+    def site(self) -> str:
+        return self.sites[0] if self.sites else ""
 
     @property
     def portal_url(self) -> str:
@@ -109,7 +115,7 @@ def _parser() -> argparse.ArgumentParser:
     parser.add_argument("--public-url", required=True)
     parser.add_argument("--listen", required=True)
     parser.add_argument("--folder", required=True, type=Path)
-    parser.add_argument("--site", default="")
+    parser.add_argument("--site", action="append", default=[])
     parser.add_argument("--portal-url", default="")
     parser.add_argument("--portal-listen", default="")
     parser.add_argument("--trusted-proxy", action="append", default=[])
@@ -120,8 +126,8 @@ def _parser() -> argparse.ArgumentParser:
 def _check_options(args: argparse.Namespace) -> _Options:
     """Check the addresses on the command line. Raises UsageError."""
     origin = parse_public_url(args.public_url)
-    site = parse_origin(args.site, "--site") if args.site else ""
-    check_apart(origin, site)
+    sites = tuple(_parse_site(typed, origin) for typed in args.site if typed)
+    site = sites[0] if sites else ""
     desk = _Listener(origin, _settings(args.cluster, args.listen, args.trusted_proxy))
     portal = None
     if args.portal_url:
@@ -129,7 +135,18 @@ def _check_options(args: argparse.Namespace) -> _Options:
             parse_portal_url(args.portal_url, desk=origin, site=site),
             _settings(args.cluster, args.portal_listen, args.trusted_proxy, "--portal-listen"),
         )
-    return _Options(desk, portal, site, args.folder, as_json=args.json)
+    return _Options(desk, portal, sites, args.folder, as_json=args.json)
+
+
+def _parse_site(typed: str, desk: str) -> str:
+    """Return the origin of a voting site that links can lead to. Raises UsageError."""
+    site = parse_origin(typed, "--site")
+    check_apart(desk, site)
+    try:
+        parse_root_url(site, allow_lan=True)
+    except LocalError as error:
+        raise UsageError(f"--site: {error}") from None
+    return site
 
 
 def _start_logging() -> None:
@@ -179,6 +196,7 @@ async def _serve(options: _Options) -> None:
         access: Access = app.state.access
         portal = options.portal
         with (
+            serving(options.folder, options.sites),
             open_listener(settings) as desk_socket,
             open_listener(portal.settings) if portal else nullcontext() as portal_socket,
         ):
@@ -249,6 +267,7 @@ async def _save_addresses(access: Access, options: _Options) -> None:
     def set_addresses(accounts: Accounts) -> None:
         accounts.public_url = options.desk.url
         accounts.site_url = options.site
+        accounts.further_site_urls = list(options.sites[1:])
         accounts.portal_url = options.portal_url
 
     access.store.note(set_addresses)

@@ -170,7 +170,7 @@ async def _display_name(ctx: DeskContext, login: str) -> str:
 async def write(ctx: DeskContext) -> Response:
     """Write the letters, and offer to print them."""
     desk = ctx.desk
-    form = ctx.form
+    form = ctx.form_with_site("entrances")
     errors = [FieldError(name, text) for name, text in REQUIRED.items() if not form.text(name)]
     if errors:
         return await _show_form(ctx, form, *errors)

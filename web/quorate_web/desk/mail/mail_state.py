@@ -16,7 +16,6 @@ from quorate_office.elections import practice
 from quorate_office.jobs.mail import BackgroundSender
 from quorate_office.jobs.mail_status import MailState as MailState  # noqa: PLC0414 - for other views
 from quorate_office.jobs.mail_status import read_mail_state
-from quorate_office.lan import lan_url
 from quorate_office.mail import Mailer
 from quorate_office.mail.annulment_mail import (
     find_untold_annulment,
@@ -51,12 +50,10 @@ class MailboxWarning(NamedTuple):
 
 def site_for(desk: DeskSite, organisation: Organisation, groups: Sequence[str]) -> str:
     """Return the voting site that links lead to, or "". A practice stays on this machine."""
-    public_site = lan_url(desk.folder) or organisation.site
+    public_site = organisation.with_hosted_site(desk.folder).site
     if practice.is_practice(groups):
-        site = desk.served_site or public_site
-    else:
-        site = public_site or desk.served_site
-    return site or organisation.with_hosted_site(desk.folder).site
+        return desk.served_site or public_site
+    return public_site or desk.served_site
 
 
 def mailer_for(desk: DeskSite, groups: Sequence[str] = (), *, fallback_site: str = "") -> Mailer:

@@ -98,7 +98,7 @@ async def set_up(ctx: DeskContext) -> None:
 async def invite_tellers(ctx: DeskContext) -> None:
     """Make a link for each teller. Without names, do without tellers."""
     names = ctx.form.lines("tellers")
-    site = parse_root_url(ctx.form.text("site")) if names else ""
+    site = parse_root_url(ctx.form_with_site("site").text("site")) if names else ""
     name = meeting_name(ctx)
     folder = ctx.desk.folder
     await ctx.desk.run(

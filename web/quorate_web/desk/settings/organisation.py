@@ -14,6 +14,7 @@ from quorate_office.i18n.regions import proposed_region, region_names
 from quorate_office.i18n.shares_word import MAX_WORD_CHARS, tidy_word
 from quorate_office.organisation.colour import USUAL_COLOUR
 from quorate_office.organisation.mail_account import SettingError
+from quorate_office.organisation.operator_site import operator_site
 from quorate_office.organisation.settings import MAX_NAME_CHARS, Organisation, change_settings
 from quorate_proto.signing.folding import fold
 from quorate_web.desk.fields import FieldError, FormError
@@ -68,7 +69,8 @@ class SettingsForm:
     contact: str
     time_zone: str
     language: str
-    site: str
+    site: str | None
+    """None keeps the setting."""
     colour: str
     removes_logo: bool
     region: str | None = None
@@ -85,7 +87,7 @@ class SettingsForm:
             region=stored.region if self.region is None else self.region,
             shares_word=stored.shares_word if self.shares_word is None else self.shares_word,
             language=self.language,
-            site=self.site,
+            site=stored.site if self.site is None else self.site,
             colour=self.colour,
             logo="" if self.removes_logo else stored.logo,
         )
@@ -184,6 +186,8 @@ async def save(ctx: DeskContext) -> Response:
     logo = (upload.name, upload.content) if upload and upload.name else None
     try:
         form = parse_settings_form(ctx.form)
+        if operator_site(ctx.desk.folder):
+            form = replace(form, site=None)
         await asyncio.to_thread(change_settings, ctx.desk.folder, form.apply, logo=logo)
     except FormError as invalid:
         return _show_form(ctx, ctx.filled, invalid.errors)
