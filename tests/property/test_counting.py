@@ -8,8 +8,9 @@ import pytest
 from hypothesis import assume, given, settings
 from hypothesis import strategies as st
 
-from quorate_counting import Answer, Question, Result, check, count, pack
+from quorate_counting import Answer, Question, check, count, pack
 from quorate_counting.registry import METHODS, find_method
+from quorate_record.audit.without_votes import read_result
 
 from . import counting_models as models
 
@@ -156,7 +157,7 @@ def test_every_profile_has_a_result_that_reads_back_what_it_writes(election: Ele
     asked, _ = election
     profile = profile_of(election)
     result = count(asked, profile, b"seed")
-    assert Result.from_json(asked, json.loads(result.canonical(asked))) == result
+    assert read_result(asked, json.loads(result.canonical(asked))) == result
     assert result.blank + result.valid + result.void == sum(profile.values())
     assert len(result.elected) <= asked.seats
     assert asked.counting_method.lists or len(set(result.elected)) == len(result.elected)

@@ -8,11 +8,12 @@ from hypothesis import assume, given
 from hypothesis import strategies as st
 
 from quorate_cli.output.results import result_lines
-from quorate_counting import Context, Headcount, Question, Result, count, pack
+from quorate_counting import Context, Headcount, Question, count, pack
 from quorate_counting.publishing.export import write_csv
 from quorate_counting.publishing.sections import sections
 from quorate_counting.registry import METHODS
 from quorate_office.i18n import translations
+from quorate_record.audit.without_votes import read_result
 from support.samples.results import published
 
 from .test_counting import OFTEN, as_answer
@@ -119,7 +120,7 @@ def test_every_result_reads_back_and_can_be_published(method, seats, data):
     withdrawn = data.draw(st.sets(st.integers(0, 3)))
     context = Context(entitled=Headcount(80, 80), withdrawn=withdrawn)
     result = count(question, profile_of(question, draw_marks(data, question)), b"", context)
-    assert Result.from_json(question, result.as_json(question)) == result
+    assert read_result(question, result.as_json(question)) == result
     publication = published((question, result))
     [section] = sections(publication, translations("de").gettext, str)
     assert len(section.chart.rows) == len(question.choices)

@@ -9,6 +9,7 @@ from hypothesis import strategies as st
 from quorate_counting import Context, Headcount, Question, count, pack
 from quorate_counting.registry import METHODS
 from quorate_counting.result import Result
+from quorate_record.audit.without_votes import read_result
 from support.second_reader.rules import COUNTED_HERE, People, is_new, quorum_of, result_of
 
 NAMES = ["Ann", "Ben", "Cyn", "Dan"]
@@ -87,5 +88,5 @@ def test_every_method_counts_whoever_withdraws(question: Question, data: st.Data
     """A count that raises would be retried for ever."""
     _, context, result = held(data, question)
     assert not set(result.elected) & set(context.withdrawn)
-    assert Result.from_json(question, result.as_json(question)) == result
+    assert read_result(question, result.as_json(question)) == result
     assert is_new(question.as_json()) == (question.version > 1)

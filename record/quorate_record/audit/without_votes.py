@@ -3,6 +3,8 @@
 A recount checks all of this in passing, by comparing the outcome's bytes with its own.
 """
 
+from typing import cast
+
 from quorate_counting import Question, Result
 from quorate_counting.result import NO_CHOICE
 from quorate_counting.write_ins import with_new_names
@@ -11,6 +13,9 @@ from quorate_record.audit.reader import Record
 from quorate_record.formats import archive, ballots
 from quorate_record.formats.definition import RULES_VERSION
 from quorate_record.formats.tally import Outcome
+
+_TEXTS = ("id", "names")
+"""The fields of a result that hold people's own words."""
 
 
 def wrong_fields(record: Record, outcome: Outcome) -> list[str]:
@@ -41,9 +46,17 @@ def _has_readable_results(record: Record, outcome: Outcome) -> bool:
     return True
 
 
-def read_result(question: Question, fields: object) -> Result:
-    """Parse a result that nobody here has counted. Raises ValueError unless it fits the choices."""
+def read_result(question: Question, fields: object, *, is_reviewed: bool = False) -> Result:
+    """Parse a result that nobody here has counted. Raises ValueError unless it is readable."""
     result = Result.from_json(question, fields)
+    has_review = result.write_ins is not None and result.write_ins.is_reviewed
+    is_as_counted = has_review == is_reviewed and not result.casting_vote
+    if not is_as_counted or _has_negative(fields) or not _fits_choices(question, result):
+        raise ValueError(f"this is no result of question {question.id}")
+    return result
+
+
+def _fits_choices(question: Question, result: Result) -> bool:
     choice_count = len(with_new_names(question, result).choices)
 
     by_choice: list[tuple[object, ...]] = [result.counts, result.needed_by_choice, result.grades]
@@ -63,6 +76,14 @@ def read_result(question: Question, fields: object) -> Result:
 
     # The format leaves out an array that the method does not use.
     has_right_lengths = all(len(items) in (0, choice_count) for items in by_choice)
-    if not has_right_lengths or not all(0 <= choice < choice_count for choice in choices):
-        raise ValueError(f"this is no result of question {question.id}")
-    return result
+    return has_right_lengths and all(choice < choice_count for choice in choices)
+
+
+def _has_negative(value: object) -> bool:
+    """Return whether a JSON value has a negative amount, which may be written as a string."""
+    if isinstance(value, dict):
+        fields = cast("dict[str, object]", value)
+        return any(_has_negative(inner) for name, inner in fields.items() if name not in _TEXTS)
+    if isinstance(value, list):
+        return any(map(_has_negative, cast("list[object]", value)))
+    return str(value).startswith("-")

@@ -54,7 +54,9 @@ def take_review(
     questions = {question.id: question for question in definition.questions if question.write_ins}
     try:
         reviewed = {
-            entry.question: read_result(questions[entry.question], from_json(entry.result))
+            entry.question: read_result(
+                questions[entry.question], from_json(entry.result), is_reviewed=True
+            )
             for entry in review
         }
     except (KeyError, ValueError):

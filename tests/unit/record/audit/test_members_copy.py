@@ -199,7 +199,15 @@ def test_nodes_answer_for_the_fields_that_need_no_votes(field, value):
 
 @pytest.mark.long
 @pytest.mark.parametrize(
-    "fields", [{"counts": [1]}, {"counts": [1] * 9}, {"elected": [9]}, {"decision": "runoff"}]
+    "fields",
+    [
+        {"counts": [1]},
+        {"counts": [1] * 9},
+        {"elected": [9]},
+        {"decision": "runoff"},
+        {"blank": -1},
+        {"casting_vote": "yes"},
+    ],
 )
 def test_a_signed_result_that_no_count_can_give_is_a_finding(fields):
     def first_is_changed(election):
