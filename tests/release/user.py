@@ -174,9 +174,10 @@ class User:
     def fetch_record(self, election: str, part: str) -> None:
         """Fetch ELECTION.qrecord until it has a file whose name begins with `part`."""
         record = self.folder / f"{election}.qrecord"
+        with_votes = () if self._former else ("--full",)
 
         def has_part() -> bool:
-            self.run("record", "fetch", election, "-o", record.name)
+            self.run("record", "fetch", election, "-o", record.name, *with_votes)
             with tarfile.open(record) as archive:
                 return any(name.startswith(part) for name in archive.getnames())
 

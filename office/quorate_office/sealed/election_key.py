@@ -240,11 +240,17 @@ class ElectionKey:
 
     def restore(self, backup: Backup, wanted: WantedKey, passphrase: str = "") -> None:
         """Put a backup in place, if it has the wanted key and unlocks. Raises LocalError."""
-        passphrase = kept_passphrase(self.folder, wanted.signing_key) or passphrase
-        file, _ = unlock_backup(backup, wanted, passphrase)
+        file, _ = self.unlock_copy(backup, wanted, passphrase)
         self.make_folder(is_restore=True)
         with self._signing_log():
             self.write(file.written)
+
+    def unlock_copy(
+        self, backup: Backup, wanted: WantedKey, passphrase: str = ""
+    ) -> tuple[KeyFile, bytes]:
+        """Call `unlock_backup`, with the store's passphrase if it has one. Raises LocalError."""
+        passphrase = kept_passphrase(self.folder, wanted.signing_key) or passphrase
+        return unlock_backup(backup, wanted, passphrase)
 
     def private_keys(self, passphrase: str = "") -> TrusteeKeys:
         """Return the file's private keys. To sign or decrypt, use `unlock`. Raises LocalError."""

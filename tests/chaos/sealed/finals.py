@@ -19,7 +19,7 @@ async def finals_of(
         file = folder / f"{held.definition.title}-{name}.qrecord"
         try:
             async with connect() as client:
-                await client.fetch_record(held.definition.e, file)
+                await client.fetch_record(held.definition.e, file, full=True)  # for the recount
         except QuorateError:
             return b""
         return file.read_bytes()

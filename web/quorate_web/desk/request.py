@@ -331,7 +331,9 @@ class DeskContext(RequestContext):
 
     def _has_files_or_secrets(self, fields: FormFields) -> bool:
         form = Form(fields)
-        has_secret = any(form.is_set(name) for name in _SECRET_FIELDS)
+        # A form with several fields of one kind numbers them, as in "passphrase-2".
+        secret_names = [name for name in fields if name.partition("-")[0] in _SECRET_FIELDS]
+        has_secret = any(map(form.is_set, secret_names))
         return has_secret or any(upload.name for upload in self.files.values())
 
     def after_action(self, act: ActionResult, done: Callable[[], Response]) -> Response:

@@ -54,7 +54,7 @@ app = GroupTable(
         "declare-lost": Subcommand("sealed_tally", "declare_lost", SEALED),
         "proceed": Subcommand("sealed_tally", "proceed", SEALED),
         "extend-opening": Subcommand("sealed_tally", "extend_opening", SEALED),
-        "resume": Subcommand("restored", "resume", SEALED),
+        "resume": Subcommand("resume", "resume", SEALED),
         "confirm": Subcommand("manage", "confirm_outcome", SEALED),
     },
 )

@@ -199,7 +199,7 @@ def get_passphrase(source: Path | None, key: ElectionKey | None) -> str:
     """Read the passphrase from `source`, or else ask for that of a key which exists already."""
     passphrase = read_passphrase(source)
     if not passphrase and key is not None:
-        return _ask_passphrase(key, key.read())
+        return ask_passphrase(key, key.read())
     return passphrase
 
 
@@ -208,7 +208,7 @@ def read_passphrase(source: Path | None) -> str:
     return "" if source is None else prompts.read_line(source, "the key's passphrase")
 
 
-def _ask_passphrase(key: ElectionKey, file: Backup) -> str:
+def ask_passphrase(key: ElectionKey, file: Backup) -> str:
     """Ask for the passphrase of a key's file or backup, if it needs one."""
     if not key.needs_words(file):
         return ""
@@ -365,7 +365,7 @@ def _prepare_key(
     file = key.read() if backup is None else parse_backup(prompts.read_key_backup(backup))
     passphrase = ""
     if not key.has_passphrase_for(wanted.signing_key):
-        passphrase = read_passphrase(words_from) or _ask_passphrase(key, file)
+        passphrase = read_passphrase(words_from) or ask_passphrase(key, file)
     if backup is not None:
         key.restore(file, wanted, passphrase)
     return passphrase

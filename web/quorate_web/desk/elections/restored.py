@@ -5,16 +5,20 @@ with its next step, and resumes the sealed elections that the restore has put on
 """
 
 import asyncio
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from functools import partial
+from pathlib import Path
+from typing import NamedTuple
 
 from starlette.responses import Response
 
-from quorate_client import MeetingState, MeetingSummary
+from quorate_client import Client, MeetingState, MeetingSummary
 from quorate_office.elections import repeating, restores
+from quorate_office.elections.resuming import find_reopening
 from quorate_office.sealed import restored
+from quorate_record.formats import archive
 from quorate_web.desk.fields import FieldError, format_timestamp
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.form import FormFields
@@ -26,6 +30,13 @@ MAX_SHOWN = 50
 """Elections that are shown with their step. Each costs a few calls."""
 
 
+class KeyFields(NamedTuple):
+    """Which fields the form needs in order to get an election's key."""
+
+    backup: bool
+    passphrase: bool
+
+
 @dataclass(frozen=True, kw_only=True)
 class RestoredPage(Page):
     """The steps after a restore."""
@@ -33,6 +44,8 @@ class RestoredPage(Page):
     template = "desk/elections/restored.html"
 
     aftermath: restores.Aftermath
+    key_fields: Mapping[str, KeyFields]
+    """By name, the elections on hold whose members' copy would need the key."""
     meetings: Sequence[MeetingSummary]
     """The meetings that have not ended."""
     suggested_end: Callable[[restores.Affected], str]
@@ -80,7 +93,8 @@ async def resume(ctx: DeskContext) -> Response:
     names = [name for name in on_hold if name in ctx.form.values("name")]
     files = list[tuple[str, bytes]]()
     if names:
-        files = [(upload.name, upload.content) for upload in ctx.files.values() if upload.name]
+        uploads = [upload for field, upload in ctx.files.items() if not field.startswith("key-")]
+        files = [(upload.name, upload.content) for upload in uploads if upload.name]
     records = await asyncio.to_thread(restored.records_by_election, files, names)
     if len(records) < len(names) and not ctx.form.is_set("no_record"):
         error = lazy("Choose a record for each election, or state that there is no newer one.")
@@ -88,9 +102,31 @@ async def resume(ctx: DeskContext) -> Response:
     if not confirmed(ctx):
         error = lazy("Confirm that the old servers are gone for good.")
         return await _show_page(ctx, [FieldError("sure", error)])
+    for name, content in records.items():
+        if archive.is_members_copy(content):
+            records[name] = await ctx.desk.run(partial(_with_votes, ctx, name, content))
     result = await ctx.desk.run(lambda client: restored.resume(client, names, records))
     next_page = redirect("/election", name=names[0]) if len(names) == 1 else redirect("/")
     return ctx.after_action(result, lambda: next_page)
+
+
+def _with_votes(ctx: DeskContext, name: str, copy: bytes, client: Client) -> bytes:
+    """Return the full record of a members' copy, if the nodes need it and the key gives it."""
+    reopening = find_reopening(client, ctx.desk.folder, name)
+    if reopening is None:
+        return copy
+    number = ctx.form.values("name").index(name) + 1
+    upload = ctx.files.get(f"key-{number}")
+    backup = b"" if upload is None else upload.content
+    return reopening.full_record(copy, backup, ctx.form.text(f"passphrase-{number}"))
+
+
+def _key_fields(folder: Path, names: Sequence[str], client: Client) -> dict[str, KeyFields]:
+    fields = dict[str, KeyFields]()
+    for name in names:
+        if reopening := find_reopening(client, folder, name):
+            fields[name] = KeyFields(reopening.lacks_key, reopening.may_need_words)
+    return fields
 
 
 async def _show_page(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> Response:
@@ -102,6 +138,7 @@ async def _show_page(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> Res
     meetings = ctx.client.list_meetings()
     page = RestoredPage(
         aftermath=aftermath,
+        key_fields=await ctx.desk.run(partial(_key_fields, ctx.desk.folder, aftermath.on_hold)),
         meetings=[meeting async for meeting in meetings if meeting.state != MeetingState.ENDED],
         suggested_end=partial(_suggested_end, await ctx.client.cluster_clock(), ctx.zone),
         zone=ctx.zone,
