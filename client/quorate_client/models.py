@@ -578,12 +578,14 @@ class SealedTerms:
         complaints: the seconds from the provisional result until it can be confirmed.
         late_roll: whether voters who are added after the roll was frozen may vote.
         min_cast: if one weight has fewer ballots than this, `small` applies to them.
-        min_class: the fewest voters that the roll must have of each weight.
+        min_class: the fewest voters that the roll must have of each weight. With a key holder, 0
+            leaves it to the weights, like `small`.
         opening_days: the days that all trustees together have for opening the ballots.
         page: the hash of the voting page, or empty if that is published later.
         reissues: how many lost letters may be replaced while the roll is frozen. None means 2% of
             the roll, and at least 5.
         small: "withhold" leaves such ballots encrypted and uncounted; "accept" counts them.
+            With a key holder, "" counts them if the weights differ, from data format 10.
         wait_board: the seconds that voters have to find their ballots before the first opening.
         wait_last: the same, before the last trustee's opening.
         key_holder: "officer" if the officer's machine is the only trustee. `trustees` is then
@@ -612,7 +614,8 @@ class SealedTerms:
             key_holder="officer",
             complaints=0,
             min_cast=3,
-            min_class=3,
+            min_class=0,
+            small="",
             wait_board=0,
             wait_last=0,
         )

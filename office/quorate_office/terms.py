@@ -13,6 +13,9 @@ Rule 5. Whatever is announced, frozen or created keeps its terms. A run-off or a
         readers, codes and weighting of its first round.
 Rule 6. A stored draft is settled again before it opens. Its definition cannot say that "public"
         was chosen, so a draft that is public by choice also states `latecomers`.
+
+What happens to rare weights depends on the ballots that a definition will have, so it is settled
+where that is built: see rule 2 of `quorate_client.sealed.definition`.
 """
 
 from collections.abc import Collection
@@ -20,7 +23,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from quorate_client import Client, LocalError, Meeting, WrittenElection
+from quorate_client import Client, LocalError, Meeting, SealedTerms, WrittenElection
 from quorate_client.errors import local_error
 from quorate_common.messages import Message
 from quorate_common.sample_members import GROUP, is_practice
@@ -36,6 +39,7 @@ from quorate_counting.rules import Quorum
 from quorate_office.election_toml import usual_complaints
 from quorate_office.roll.voter_counts import count_voters, count_weights
 from quorate_record.formats.definition import Definition as SealedDefinition
+from quorate_record.formats.meeting_vote import MIN_BALLOTS
 from quorate_record.meetings import MeetingTerms, VoteDraft
 
 USUAL_CODES = ELECTION_CODES
@@ -77,6 +81,9 @@ def settle_file(written: WrittenElection, frozen: SealedDefinition | None) -> Wr
     sealed = written.sealed
     if sealed and sealed.key_holder and sealed.complaints == usual_complaints(definition.questions):
         sealed = replace(sealed, complaints=frozen.complaints_s)
+    if sealed and frozen.key_holder:
+        small = sealed.small or frozen.small
+        sealed = replace(sealed, small=small, min_class=sealed.min_class or frozen.min_class)
     return replace(written, definition=definition, sealed=sealed)
 
 
@@ -114,8 +121,19 @@ def inherit(client: Client, folder: Path | None, written: WrittenElection) -> Wr
     definition = replace(written.definition, codes=first.codes or LASTING_CODES)
     written = replace(written, definition=definition)
     if written.sealed is not None:
-        return replace(written, sealed=replace(written.sealed, late_roll=False, reissues=None))
+        sealed = replace(written.sealed, late_roll=False, reissues=None)
+        return replace(written, sealed=_without_usual_limits(sealed))
     return settle(client, folder, written) if is_ordinary else written
+
+
+def _without_usual_limits(terms: SealedTerms) -> SealedTerms:
+    """Leave a key holder's rules on rare weights open again, so that they follow the new voters."""
+    usual = SealedTerms.held_by_officer()
+    if terms.key_holder and terms.small == "withhold":
+        terms = replace(terms, small=usual.small)
+    if terms.key_holder and terms.min_class == MIN_BALLOTS:
+        terms = replace(terms, min_class=usual.min_class)
+    return terms
 
 
 def _keeps_course_rules(client: Client, folder: Path | None, definition: Definition) -> bool:

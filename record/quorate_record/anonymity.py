@@ -1,14 +1,16 @@
 """Anonymity sets: the people among whom a ballot hides, and the warnings if they are too few.
 
-Secret ballots are published one by one after decryption. Whoever knows most ballots of a small set
-can work out the others. *Tellers* are the people who enter the paper ballots.
+The full record lists secret ballots one by one after decryption. Whoever recounts them, and knows
+most ballots of a small set, can work out the others. *Tellers* enter the paper ballots.
 
 Rule 1: a ballot hides only among those of its weight, because each weight is counted apart.
 Rule 2: people count, not ballots. The holder of proxies knows all the ballots that they cast.
 Rule 3: tellers know the paper ballots. So from tellers, a paper ballot hides only among paper
 ballots, and an online ballot only among online ones.
-Rule 4: only a paper ballot can have a spoilt answer. Such an answer therefore shows every reader of
-the record that its ballot was on paper.
+Rule 4: only a paper ballot can have a spoilt answer. Such an answer therefore shows whoever
+recounts that its ballot was on paper.
+Rule 5: a key holder who counts every ballot still opens none of a very few. The totals, which every
+member gets, would be the votes.
 """
 
 from collections import defaultdict
@@ -93,6 +95,21 @@ def people_by_weight(entitled: EntitledSet) -> dict[int, int]:
     return {weight: anonymity_set.people for weight, anonymity_set in sets.items()}
 
 
+def fewest_to_open(min_cast: int) -> int:
+    """Return how many ballots in all a key holder needs who counts every ballot (rule 5)."""
+    return min(min_cast, MIN_BALLOTS)
+
+
+def ballots_needed(definition: Definition, ballots: int) -> int:
+    """Return the limit because of which none of so few ballots is opened, or 0 if they reach it."""
+    least = 0
+    if definition.small == "withhold":
+        least = definition.min_cast
+    elif definition.key_holder:
+        least = fewest_to_open(definition.min_cast)
+    return least if 0 < ballots < least else 0
+
+
 def rare_weights(people: Mapping[int, int], least: int = MIN_BALLOTS) -> list[int]:
     """Return the weights that fewer than `least` people have. `people` counts them by weight."""
     if len(people) <= 1:
@@ -101,9 +118,9 @@ def rare_weights(people: Mapping[int, int], least: int = MIN_BALLOTS) -> list[in
 
 
 def is_rare_weight(holders: int, voters: int) -> bool:
-    """Return whether an election's ballot warns a voter whose weight `holders` of `voters` have.
+    """Return whether an ordinary ballot warns a voter whose weight `holders` of `voters` have.
 
-    Not everybody votes, so a small minority is warned too. The booth's `isRare` has the same rule.
+    Not everybody votes, so a small minority is warned too.
     """
     others = voters - holders
     if others and holders < MIN_BALLOTS:
@@ -154,17 +171,18 @@ def secret_weights_warning(people: Mapping[int, int], unit: str, min_class: int)
     if is_refused:
         return Message(
             "all weights differ, so this vote cannot open while it keeps rare weights secret, and "
-            "hides nothing if it counts every ballot; vote by heads (one vote each)",
+            "whoever recounts can read each vote if it counts every ballot; vote by heads (one "
+            "vote each)",
             code="secrecy-refused-for-all",
         )
     if all_weights_differ:
         return Message(
-            "all weights differ, so this secret vote hides nothing: anybody who checks the count "
-            "can read each member's vote; to keep them secret, vote by heads (one vote each)",
+            "all weights differ, so whoever recounts can read each member's vote; to keep them "
+            "secret, vote by heads (one vote each)",
             code="secrecy-none",
         )
     return Message(
-        f"fewer than {least} voters have the weight {rare}, so anybody who checks the count can "
+        f"fewer than {least} voters have the weight {rare}, so whoever recounts can "
         "work out their votes; to keep them secret, vote by heads (one vote each)",
         code="secrecy-rare-weights",
         least=least,
@@ -191,7 +209,7 @@ def quorum_weights_warning(people: Mapping[int, int], unit: str, min_class: int)
         weights = list_weights(rare, unit)
         return Message(
             f"the quorum adds up the ballots' weights, and fewer than {MIN_BALLOTS} voters have "
-            f"the weight {weights}, so anybody who checks the count can work out their votes; let "
+            f"the weight {weights}, so whoever recounts can work out their votes; let "
             "the quorum count heads, or a meeting's attendance",
             code="secrecy-quorum-reveals",
             least=MIN_BALLOTS,
@@ -272,7 +290,7 @@ def papers_warning(weights: Sequence[int], unit: str | None, *, spoilt: bool = F
     if spoilt:
         return Message(
             f"fewer than {MIN_BALLOTS} people voted on paper{weight_phrase}, and a spoilt answer "
-            "marks a paper in the published ballots: anybody who checks the count can read its "
+            "marks a paper among the opened ballots: whoever recounts can read its "
             "other answers, and tell whose they may be",
             code="paper-spoilt-identifies",
             least=MIN_BALLOTS,

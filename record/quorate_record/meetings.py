@@ -247,6 +247,7 @@ class VoteDraft(_Document):
         weighted: as in `Definition`, as is `publish_by_hand`.
         count_every_ballot: if it is secret and weighted, ballots of a rare weight are opened too.
         roll_call: the minutes say who gave which answer. It is never secret.
+        withhold_rare_weights: they stay sealed even if the chair holds the key (data format 10).
     """
 
     title: str
@@ -258,6 +259,14 @@ class VoteDraft(_Document):
     publish_by_hand: bool = False
     count_every_ballot: bool = False
     roll_call: bool = False
+    withhold_rare_weights: bool = False
+
+    @property
+    def rare_weights_choice(self) -> bool | None:
+        """Whether the officer has chosen to count every ballot. None if the draft does not say."""
+        if self.count_every_ballot:
+            return True
+        return False if self.withhold_rare_weights else None
 
     @property
     def needs_format_6(self) -> bool:
@@ -304,6 +313,7 @@ class VoteDraft(_Document):
             "roll_call": self.roll_call,
             "secret": self.secret,
             "weighted": self.weighted,
+            "withhold_rare_weights": self.withhold_rare_weights,
         }
         return {"title": self.title, **_without_defaults(optional)}
 
@@ -324,6 +334,8 @@ class VoteDraft(_Document):
             raise fields.error("questions", "a meeting's votes have no photos or statement files")
         if fields.has("roll_call") and fields.has("secret"):
             raise fields.error("roll_call", "a vote cannot be both secret and a roll call")
+        if fields.has("withhold_rare_weights") and fields.has("count_every_ballot"):
+            raise fields.error("withhold_rare_weights", "contradicts count_every_ballot")
         excluded = fields.array("excluded", 1, MAX_EXCLUDED) if fields.has("excluded") else []
         return cls(
             title=title,
@@ -335,6 +347,7 @@ class VoteDraft(_Document):
             publish_by_hand=_read_flag(fields, "publish_by_hand"),
             count_every_ballot=_read_flag(fields, "count_every_ballot"),
             roll_call=_read_flag(fields, "roll_call"),
+            withhold_rare_weights=_read_flag(fields, "withhold_rare_weights"),
         )
 
 

@@ -133,7 +133,7 @@ def test_members_only_meeting_survives_mistakes_with_codes_and_stays_private(  #
     # The member list changes while a secret vote is open.
     desk.open(CHAIR)
     desk.follow("Add a motion")
-    secret = {"q0.text": "Sell the boat?", "secret": "yes", "small": "accept"}
+    secret = {"q0.text": "Sell the boat?", "secret": "yes"}
     assert "0 of 5 ballots are in" in desk.press("Save and open", secret)
     club.run("roll add Flo --group owners --weight 3 --codes letters.csv")
     club.run("roll remove Dan")

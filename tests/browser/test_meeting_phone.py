@@ -319,7 +319,7 @@ def test_a_browser_that_cannot_seal_is_told_so_at_check_in(
 
 
 @pytest.mark.extended
-def test_a_weighted_ballot_says_how_a_rare_weight_can_reveal_it(
+def test_a_weighted_ballot_among_equal_weights_names_only_the_key_holder_as_a_risk(
     chromium: Browser, site: Council, tmp_path: Path
 ) -> None:
     meeting, member = Assembly(site), site.someone()
@@ -334,9 +334,10 @@ def test_a_weighted_ballot_says_how_a_rare_weight_can_reveal_it(
     site.office(lambda client: client.close_election(plain))
     vote = meeting.prepare(secret=True, weighted=True, count_every_ballot=True)
     assert site.office(lambda client: secret.open_secret_vote(client, tmp_path, meeting.name, vote))
-    expect(page.get_by_text("Secret ballot, but the election officer could")).to_be_visible()
-    page.click(".caveats > summary")  # all three have one weight, so hers is not rare
-    expect(page.get_by_text("your vote can be read from the published ballots")).to_be_visible()
+    expect(page.get_by_text("an officer or whoever runs the servers could")).to_be_visible()
+    expect(page.get_by_text("Votes count by shares")).to_have_count(0)
+    page.click(".caveats > summary")
+    expect(page.get_by_text("If fewer than 3 ballots are cast")).to_be_visible()
     page.get_by_label("Yes").check()
     page.get_by_role("button", name="Cast my ballot").click()
     expect(page.get_by_text("The secret ballot is cast")).to_be_visible()

@@ -116,22 +116,25 @@ def test_voting_takes_few_words(chromium, officer, server, kind):
         pages.append(read(page))
     assert len(" ".join(pages).split()) <= MAX_PAGE_WORDS
     assert len(last_mail(server).split()) <= MAX_MAIL_WORDS
-    assert pages[0].count("could read your vote") == 1
+    risk = "could find out your vote" if kind == "secret" else "could read your vote"
+    assert pages[0].count(risk) == 1
 
 
 @pytest.mark.extended
 @pytest.mark.parametrize("kind", KINDS)
-def test_the_first_screen_has_a_candidate_and_one_risk(chromium, officer, server, kind):
+def test_the_first_screen_has_a_candidate_and_each_risk_once(chromium, officer, server, kind):
     terms = [KINDS[kind], "paper = true", "weighted = true"]
-    terms += ['small = "accept"', "min_class = 1"] * (kind == "secret")
     invite(officer, f"Vorstandswahl und Beiträge ({kind})", *terms)
     for member in (0, 1):
         page = follow(chromium, last_mail(server, member), "de")
         expect(page.locator(".choices label").first).to_be_in_viewport(ratio=1)
         risk = page.locator(".risk").inner_text()
-        assert risk.count(".") == 1
+        assert risk.count(".") == (3 if kind == "secret" else 1)
         assert read(page).count(risk) == 1
-        assert ("gewicht" in risk.lower()) == (member == 0)
+        if kind == "secret":
+            assert "Die Stimmen zählen nach Anteilen." in risk
+        else:
+            assert ("gewicht" in risk.lower()) == (member == 0)
 
 
 @pytest.mark.extended

@@ -57,7 +57,7 @@ NOTICES = """async () => {
   return [
     { ...common, trustees: [{ name: "A" }, { name: "B" }, { name: "C" }] },
     { ...common, trustees: [{ name: "Olga" }], key_holder: "officer" },
-  ].map((each) => [weightNotice(each, 4), riskNotice(each, [4]), caveats(each)])
+  ].map((each) => [weightNotice(each, 4), riskNotice(each), caveats(each)])
     .map((notices) => notices.map((each) => each?.textContent).join(" "));
 }"""
 KEEP = """async ([code, file]) => {
@@ -190,7 +190,7 @@ def test_without_a_link_the_ballot_offers_to_compare_the_election_with_the_lette
     notice.get_by_text("For careful voters").click()
     expect(notice).to_contain_text(f"{E.replace('-', ' ')} Your number: 5")
     ada.sees("Your ballot counts 3 times.")
-    ada.sees("Your weight is rare")
+    ada.sees("Votes count by shares. The totals can give your vote away")
 
 
 def test_the_notices_follow_the_definition(ada: Visitor) -> None:
@@ -199,7 +199,7 @@ def test_the_notices_follow_the_definition(ada: Visitor) -> None:
     assert "but 2 trustees together could read your vote" in plain
     assert "counts 4 times" not in plain
     assert "2 of them together could see" in plain
-    assert "The election officer holds the key" in officer
+    assert officer.count("could find out your vote") == 1
     assert all("operator of this website could read" in each for each in (plain, officer))
 
 

@@ -29,7 +29,10 @@ text = "Who?"
 choices = ["Ann", "Ben"]
 """
 SEALED = 'key_holder = "officer"'
-READABLE = "If nobody else of your weight votes, your vote can be read from the published ballots."
+SHARES = (
+    "Votes count by shares. The totals can give your vote away, and whoever recounts may see it."
+)
+WITHHELD = "ballots have the same weight, they stay locked"
 
 
 @pytest.fixture(scope="module")
@@ -72,7 +75,7 @@ def vote(chromium, council, election, number):
         chromium, council.site_urls[0], name=name, code=code, number=str(entry.number), e=e
     )
     voter.press("Go to my ballot")
-    voter.sees("The election officer holds the key")
+    voter.sees("an officer or whoever runs the servers could find out your vote")
     voter.unfold("What you should know")
     text = voter.page.inner_text("main")
     voter.choose("Ann")
@@ -94,31 +97,38 @@ def test_with_one_vote_each_the_booth_seals_every_ballot_alike(chromium, council
         "election", "announce", write(officer, "heads", SEALED, "weighted = false"), "--yes"
     )
     for number in (1, 2, 3):
-        assert "reveal" not in vote(chromium, council, "heads", number)
+        assert SHARES not in vote(chromium, council, "heads", number)
     assert count(officer, "heads") == 3
 
 
 def test_where_every_ballot_counts_the_ballot_says_what_that_costs(chromium, council, officer):
-    file = write(officer, "every", SEALED, "weighted = true", 'small = "accept"', "min_class = 1")
+    file = write(officer, "every", SEALED, "weighted = true", "min_cast = 1")
     officer.run("election", "announce", file, "--yes")
-    assert READABLE in vote(chromium, council, "every", 1)
+    ballot = vote(chromium, council, "every", 1)
+    assert ballot.count(SHARES) == 1
+    assert WITHHELD not in ballot
     assert count(officer, "every") == 40
 
 
 def test_the_desk_warns_before_it_ends_a_vote_that_withholds(chromium, council, officer, desk):
-    file = write(officer, "secret", SEALED, "weighted = true", "min_class = 1")
+    file = write(
+        officer, "secret", SEALED, "weighted = true", 'small = "withhold"', "min_class = 1"
+    )
     officer.run("election", "announce", file, "--yes")
-    assert READABLE not in vote(chromium, council, "secret", 1)
+    assert WITHHELD in vote(chromium, council, "secret", 1)
     page = desk.open("/election?name=secret")
     page.click("summary:has-text('End voting now')")
     expect(page.locator("#withheld")).to_contain_text("have the weight 40")
 
 
-def test_the_form_asks_about_rare_weights_only_for_a_weighted_secret_vote(desk):
+def test_the_form_asks_about_rare_weights_only_for_a_weighted_vote_with_trustees(desk):
     page = desk.open("/draft/new?template=person")
     choice = page.get_by_role("radio", name="Count every ballot")
     expect(choice).to_be_hidden()
     page.locator("select[name^=quorum]:has([value=weight])").select_option("weight")
+    expect(page.get_by_text(SHARES)).to_be_visible()
+    expect(choice).to_be_hidden()
+    page.check("[name=sealed][value=yes]")
     expect(choice).to_be_visible()
     expect(page.locator("[name=small]:checked")).to_have_count(0)
     page.check("[name=sealed][value=no]")

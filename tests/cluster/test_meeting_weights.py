@@ -153,15 +153,17 @@ def test_a_meeting_that_lost_its_rule_of_one_vote_each_gets_it_from_the_same_fil
 
 def test_a_secret_vote_by_heads_is_not_told_to_vote_by_heads(chair):
     quorum = 'quorum = { at_least = "1/2", by = "weight", counts = "represented" }\n'
-    vote = f'{MOTION}secret = true\nexcluded = ["Ada"]\n'  # which makes the weight 4 rare
+    # Without Ada, the weight 4 is rare.
+    vote = f'{MOTION}secret = true\nsmall = "withhold"\nexcluded = ["Ada"]\n'
     assert "by heads" in chair.save("rare-weight", BY_WEIGHT + quorum + vote).err
     assert chair.save("rare-heads", BY_HEADS + quorum + vote).err == ""
 
 
-def test_a_file_that_chose_to_withhold_is_not_asked_to_choose(chair):
+def test_a_chairs_file_is_not_asked_to_choose_for_rare_weights(chair):
     secret = f"{MOTION}secret = true\n"
-    assert 'small = "accept"' in chair.save("unchosen", BY_WEIGHT + secret).err
+    assert chair.save("unchosen", BY_WEIGHT + secret).err == ""
     assert chair.save("chosen", f'{BY_WEIGHT}small = "withhold"\n{secret}').err == ""
+    assert chair.client.get_meeting("chosen").votes[0].draft.withhold_rare_weights
 
 
 def test_a_rule_for_rare_weights_that_no_vote_can_keep_gets_a_warning(chair):
@@ -211,7 +213,7 @@ def test_the_desk_asks_for_a_rule_and_every_page_states_it(chair, desk):
     assert "Choose how the ballots count" in desk.press("Save and open", {"q0.text": "Paint it?"})
     desk.open("/meeting/settings?name=hall")
     assert "Next vote · By weight" in desk.press("Save", {"weighted": "yes"})
-    assert "Edit each secret vote" in desk.text
+    assert "Edit each secret vote" not in desk.text
     desk.follow("Add a motion")
     desk.press("Save and open", {"q0.text": "Paint it?"})
     chair.cast("hall", Ada=NO, Dan=YES, Eve=YES)
@@ -222,31 +224,52 @@ def test_the_desk_asks_for_a_rule_and_every_page_states_it(chair, desk):
         assert "By weight" in desk.open(f"/meeting/{page}?name=hall")
 
 
-def test_the_chair_chooses_for_rare_weights_and_is_warned_before_closing(chair, desk):
-    chair.save("rare", BY_WEIGHT)
+def test_a_chair_who_withholds_rare_weights_is_warned_before_closing(chair, desk):
+    chair.save("rare", f'{BY_WEIGHT}small = "withhold"\n{MOTION}secret = true\n')
     chair.begin("rare")
     ballots = {"Ada": NO, "Dan": YES, "Eve": YES, "Flo": YES}
-    desk.open("/meeting/vote?name=rare")
-    assert "Choose “Count every" in desk.press(
-        "Save and open", {"q0.text": "Sell?", "secret": "yes"}
-    )
-    assert "Keep rare weights secret." in desk.press("Save and open", {"small": "withhold"})
+    desk.open("/meeting/vote?name=rare&vote=rare-1")
+    assert "Keep rare weights secret." in desk.press("Save and open")
     chair.cast("rare", **ballots)
     assert "would not be counted" in desk.press("Close the vote")
     assert chair.client.get_meeting("rare").current.state == VoteState.OPEN
     desk.press("Close the vote anyway")
     eventually(lambda: "No decision" in desk.open("/meeting?name=rare"), "the result", 90)
 
-    assert "withheld" in chair("meeting add rare 'Lease?' --secret").err
+    chair("meeting add rare 'Lease?' --secret --keep-rare-weights-secret")
     chair("meeting open rare")
     chair.cast("rare", **ballots)
     assert "withheld" in chair("meeting close rare --yes").err
     chair("meeting add rare 'Let?' --secret --count-every-ballot")
     chair("meeting open rare")
-    chair.cast("rare", Ada=NO, Dan=YES)
+    chair.cast("rare", Ada=NO, Dan=YES, Eve=YES)
     closed = chair("meeting close rare")
-    assert "Rejected: 1 yes, 4 no" in closed.out
-    assert closed.err == "warning: ballots that are still missing: 4 of 6\n"
+    assert "Rejected: 2 yes, 4 no" in closed.out
+    assert closed.err == "warning: ballots that are still missing: 3 of 6\n"
+
+
+def test_a_chair_counts_every_ballot_without_a_question_and_opens_no_two(chair, desk):
+    chair.save("all", BY_WEIGHT)
+    chair.begin("all")
+    form = desk.open("/meeting/vote?name=all")
+    assert "The totals can give your vote away" in form
+    assert "What matters more?" not in form
+    desk.press("Save and open", {"q0.text": "Sell?", "secret": "yes"})
+    chair.cast("all", Ada=NO, Dan=YES, Eve=YES)
+    desk.press("Close the vote")
+    desk.press("Close the vote anyway")
+    eventually(lambda: "2 yes, 4 no" in desk.open("/meeting?name=all"), "the result", 90)
+
+    assert chair("meeting add all 'Lease?' --secret").err == ""
+    chair("meeting open all")
+    chair.cast("all", Ada=NO, Dan=YES)
+    refused = chair("meeting close all --yes", status=6).err
+    assert "cannot be counted" in refused
+    assert "quorate election annul all-2" in refused
+    eventually(lambda: "Nothing was opened" in desk.open("/meeting?name=all"), "the refusal", 90)
+    desk.follow("Annul vote 2")
+    desk.press("Annul election", {"reason": "Too few ballots", "sure": "yes"})
+    assert chair.client.get_meeting("all").vote("all-2").state == VoteState.ANNULLED
 
 
 def test_every_way_of_closing_a_vote_without_ballots_is_guarded(chair, desk):

@@ -1,12 +1,14 @@
 """Officers learn whose secret vote could be read, while they can still act."""
 
 import shlex
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
 from quorate_cli.main import main
 from quorate_client import Client, VoteState
+from quorate_record.crypto.trustee_keys import derive_keys
 from support.clubs.electorates import codes_of
 from support.nodes.cluster import LocalCluster
 from support.pages.scriptless_officer import officer_at_desk
@@ -71,37 +73,51 @@ def cast(client, vote, names):
         assert client.cast_sealed(file).is_cast
 
 
-def test_commands_say_when_a_vote_is_saved_that_its_weights_hide_nothing(run):
-    said = meet(run, "typed", "owners", f"{MOTION}secret = true")
+def name_teller(client, meeting):
+    """Set a meeting up for secret votes that a teller opens."""
+    terms = client.get_meeting(meeting).terms
+    chair, teller = (derive_keys(bytes([seed]) * 32, terms.meeting_id) for seed in (1, 2))
+    chairs_key = chair.public("Chair").signing_key
+    charter = client.make_charter(terms.meeting_id, chairs_key, [teller.public("Tom")])
+    with_teller = replace(terms, charter=charter.written)
+    assert client.put_meeting(meeting, with_teller, replaces=terms.digest)
+
+
+def test_commands_say_when_a_tellers_vote_is_saved_that_a_recount_shows_it(run, desk, client):
+    meet(run, "typed", "owners")
+    name_teller(client, "typed")
+    assert "What matters more?" in desk.open("/meeting/vote?name=typed")
+    assert "Choose “Count every" in desk.press("Save", {"q0.text": "Sell?", "secret": "yes"})
+    said = run("meeting add typed 'Sell?' --secret")
     assert "all weights differ, so this vote cannot open" in said
     assert "too few members" not in said
     said = run("meeting add typed 'Let?' --secret --count-every-ballot")
-    assert ("hides nothing" in said, "unmask" in said) == (True, False)
+    assert ("whoever recounts can read" in said, "unmask" in said) == (True, False)
     assert "meeting reword typed typed-2 --one-vote-each" in said
     assert run("meeting reword typed typed-2 --one-vote-each") == ""
 
-    terms = 'ends = 2099-01-01T00:00:00Z\nweighted = true\nkey_holder = "officer"\n'
+    terms = 'ends = 2099-01-01T00:00:00Z\nweighted = true\ntrustees = ["Ann"]\n'
     terms += 'name = "sale"\ngroups = ["owners"]\nsmall = "accept"\nmin_class = 1\n'
     Path("sale.toml").write_text(terms + MOTION)
-    assert "hides nothing" in run("election draft sale.toml")
+    assert "whoever recounts can read" in run("election draft sale.toml")
 
 
 def test_the_desk_offers_a_vote_by_heads_before_it_opens(run, desk, client):
-    meet(run, "clicked", "owners")
+    meet(run, "clicked", "owners", f'{MOTION}secret = true\nsmall = "withhold"')
     run("meeting begin clicked")
     run(f"meeting check-in clicked {' '.join(OWNERS)}")
-    desk.open("/meeting/vote?name=clicked")
-    typed = {"q0.text": "Sell?", "secret": "yes", "small": "accept"}
-    assert "this secret vote hides nothing" in desk.press("Save and open", typed)
+    desk.open("/meeting/vote?name=clicked&vote=clicked-1")
+    assert "so this vote cannot open" in desk.press("Save and open", {"q0.text": "Let?"})
     assert client.get_meeting("clicked").votes[0].state == VoteState.PREPARED
     desk.follow("Vote by heads instead")
-    assert "hides nothing" not in desk.press("Save and open")
+    assert "cannot open" not in desk.press("Save and open")
     [vote] = client.get_meeting("clicked").votes
     assert client.get_sealed_election(vote.name).definition.meeting.by_heads
 
 
-def test_the_attendance_decides_which_weights_are_rare(run):
+def test_the_attendance_decides_which_weights_are_rare(run, client):
     meet(run, "thin", "members")
+    name_teller(client, "thin")
     assert "weight 5" not in run("meeting add thin 'Sell?' --secret")
     assert "weight 5" in run("meeting add thin 'Let?' --secret --exclude Big0 --exclude Big1")
     run("meeting begin thin")
@@ -153,7 +169,7 @@ def test_a_files_rare_weights_are_named_once_and_until_the_first_vote_opens(run,
 
 def test_the_chair_reads_what_is_withheld_before_the_first_secret_vote(run, desk):
     least = "With fewer than 3 ballots, none is counted"
-    meet(run, "first", "members", f"{MOTION}secret = true\n" * 2)
+    meet(run, "first", "members", 'small = "withhold"\n' + f"{MOTION}secret = true\n" * 2)
     run("meeting begin first")
     run(f"meeting check-in first {' '.join(MEMBERS)}")
     assert least in desk.open("/meeting/vote?name=first&vote=first-1")

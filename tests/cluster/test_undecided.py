@@ -68,7 +68,8 @@ def club(tmp_path_factory):
 def test_withheld_ballots_leave_no_decision_until_a_repeat_counts_them(club):
     client, desk, choices = club.client, club.desk, (0, 0, 0, 1, 1)
     club.meet("agm")
-    assert client.put_vote("agm", votes.draft_of(votes.motion("Buy?"), secret=True, weighted=True))
+    draft = votes.draft_of(votes.motion("Buy?"), secret=True, weighted=True)
+    assert client.put_vote("agm", replace(draft, withhold_rare_weights=True))
     votes.open_vote(client, club.folder, "agm", "1")
     name = club.vote("agm", choices, NO_DECISION)
     pages = [f"/{page}?name={name}" for page in ("election", "result", "certificate", "result.csv")]
@@ -103,7 +104,7 @@ def test_a_tie_by_heads_goes_to_a_run_off_and_has_no_turnout_by_weight(club):
     assert "the computer draws lots" in desk.open("/meeting?name=tie")
     desk.follow("Reword")
     assert "Choose how the ballots count." in desk.press("Save", {"q0.ties": "none"})
-    assert "a run-off can decide it" in desk.press("Save", {"weighted": "no", "small": "withhold"})
+    assert "a run-off can decide it" in desk.press("Save", {"weighted": "no"})
     desk.press("Open the vote")
     name = club.vote(
         "tie", (0, 0, 1, 1, 2), "Ann and Ben are tied, and the rules do not break the tie."

@@ -93,7 +93,7 @@ class Election:
     Attributes:
         id: names it in the story. `name` is the product's name for it.
         kind: plain, secret (the officer has the key) or trustees.
-        counts_every_ballot: whether ballots of rare weights are counted, and not withheld.
+        counts_every_ballot: whether the officer has said so. A key holder's officer is not asked.
         stage: open, awaiting (its papers), held (after a restore), closed, published, final or
             annulled.
         new_codes: the number of lasting codes that were replaced while it froze the roll.
@@ -315,14 +315,27 @@ class Election:
         return person not in self.ballots
 
     @property
+    def opens_rare_weights(self):
+        """A key holder counts every ballot of unequal weights, and trustees if told to."""
+        if self.counts_every_ballot or self.kind != "secret":
+            return self.counts_every_ballot
+        return len({self.counted_weight(weight) for _, weight in self.fixed.values()}) > 1
+
+    @property
+    def has_too_few_to_open(self):
+        """A key holder who counts every ballot opens nothing if only one or two were cast."""
+        is_held = self.kind == "secret" and self.opens_rare_weights
+        return is_held and 0 < len(self.ballots) < MIN_BALLOTS
+
+    @property
     def can_open(self):
         """A secret vote needs enough people, and of each weight if rare ones stay secret."""
         if not self.is_sealed:
             return self.fixed != {}
         casters = {(caster, self.counted_weight(weight)) for caster, weight in self.fixed.values()}
-        if self.counts_every_ballot:
+        if self.opens_rare_weights:
             people = {caster for caster, _ in casters}
-            people_needed = MIN_BALLOTS if self.meeting else 1
+            people_needed = MIN_BALLOTS if self.kind == "secret" else 1
             return len(people) >= people_needed
         casters_by_weight = Counter(weight for _, weight in casters)
         return min(casters_by_weight.values(), default=0) >= MIN_BALLOTS
@@ -353,7 +366,7 @@ class Election:
             (choice, self.counted_weight(weight)) for choice, weight in self.ballots.values()
         ]
         ballots_by_weight = Counter(weight for _, weight in ballots)
-        withholds_rare_weights = self.is_sealed and not self.counts_every_ballot
+        withholds_rare_weights = self.is_sealed and not self.opens_rare_weights
         opened = []
         withheld = 0
         for choice, weight in ballots:

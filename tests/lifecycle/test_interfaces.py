@@ -58,10 +58,7 @@ REASONS = {
     "latecomer": Reason("cannot vote in 'board'", desk="cannot vote in board"),
     "not invited": Reason("no invitation has been sent", desk="You have not sent the invitation"),
     "earlier end": Reason("only be moved to a later time"),
-    "withholds": Reason("ewer than 3 ballots have the weight 5"),
-    "may withhold": Reason("too few members of one weight", desk="If too few of them vote"),
     "unmasks": Reason("ewer than 20 voters share a weight"),
-    "rare weight": Reason(r"have these weights: 1 \(2\), 2 \(1\)"),
     "too many proxies": Reason("as many proxies as the meeting allows"),
     "chain": Reason("both give a proxy and hold one"),
     "has a proxy": Reason("has given a proxy already"),
@@ -86,7 +83,7 @@ REASONS = {
     ),
     "guest is member": Reason("is a member, so"),
 }
-STANDING = {"frozen", "withholds", "may withhold", "unmasks"}
+STANDING = {"frozen", "unmasks"}
 """The desk's pages say these for as long as they may matter, and so also beside other actions."""
 MEMBERS = (
     ("Ada Aalto", "members", 1),
@@ -250,7 +247,7 @@ def elections(scene):
     scene.vote(election, scene.people[:4])
     scene.is_refused(None, officer.delete, election)
     scene.is_refused("earlier end", officer.extend, election, election.ends - timedelta(days=1))
-    scene.does(officer.close, election, reasons=["withholds"])
+    scene.does(officer.close, election)
     election.stage = "closed"
     scene.check()
     scene.is_refused(None, officer.extend, election, election.ends + timedelta(days=1))
@@ -264,11 +261,11 @@ def elections(scene):
     rare = _changed(ada, weight=2)
     officer.edit(ada, rare, replace_code=False)
     ada.weight = rare.weight
-    scene.is_refused("rare weight", officer.announce, scene.draft("sale", "secret", weighted=True))
+    scene.does(officer.announce, scene.draft("sale", "secret", weighted=True))
 
 
 def meetings(scene):
-    """Give proxies up to their limits, and hold a secret vote that withholds a ballot."""
+    """Give proxies up to their limits, and hold a secret vote that counts a rare weight."""
     officer = scene.officer
     ada, bert, cleo, dina, *_ = scene.people
     meeting = Meeting("agm", ("members",), weighted=True)
@@ -286,13 +283,13 @@ def meetings(scene):
     for member in present:
         meeting.arrive(member)
     vote = scene.draft("motion", "secret", weighted=True, meeting=meeting)
-    scene.does(officer.add_vote, vote, None, reasons=["may withhold"])
+    scene.does(officer.add_vote, vote, None)
     [vote.name] = [item.name for item in scene.world.installation.client.get_meeting("agm").votes]
     scene.does(officer.open_vote, vote)
     scene.club.elections.append(vote)
     scene.check()
     scene.vote(vote, present[:4])
-    scene.does(officer.close_vote, vote, reasons=["withholds"])
+    scene.does(officer.close_vote, vote)
     vote.stage = "published"
     scene.check()
     end_meeting(scene.world, CHOOSE)

@@ -15,8 +15,10 @@ from quorate_cli.output.console import command_line, with_names
 from quorate_cli.output.times import format_time
 from quorate_client import ElectionDetails, SealedCast, SealedElection
 from quorate_client.files.ballot_file import SavedBallot
+from quorate_counting.publishing.secrecy_notices import key_holder_notice, shares_notice
 from quorate_counting.shares import WeightUnit
 from quorate_proto.v1.ballot_pb2 import Receipt
+from quorate_record.anonymity import ballots_needed
 from quorate_record.election_sets import Part
 from quorate_record.formats.definition import Definition, format_fingerprint, is_weighted
 
@@ -130,6 +132,8 @@ def introduction(definition: Definition, weight: int, file: Path) -> Iterator[st
         condition = "have the same weight" if len(definition.classes) > 1 else "are cast"
         yield f"  Where fewer than {definition.min_cast} ballots {condition}, they stay sealed."
         yield "  Those ballots are not counted."
+    elif least := ballots_needed(definition, 1):
+        yield f"  If fewer than {least} ballots are cast, none is opened or counted."
     yield "  Keep your ballot file private. With the published record it shows how you"
     yield f"  voted: {file}"
 
@@ -173,34 +177,22 @@ def sealed_ballot_json(definition: Definition, cast: SealedCast, file: Path) -> 
 
 
 def _weight_lines(definition: Definition, weight: int) -> Iterator[str]:
-    """Yield how much a ballot counts, and whether its weight can reveal the vote.
-
-    Sealed ballots are published in classes of equal weight, so a rare weight can identify a voter.
-    """
+    """Yield how much a ballot counts, and whether its weight can reveal the vote."""
     unit = WeightUnit(definition.weight_unit)
     if unit:
         how_much = f"with a share of {unit.format(weight)}"
-        published = f"share, {unit.format(weight)}"
     else:
         how_much = "once" if weight == 1 else f"{weight:,} times"
-        published = f"weight, {weight:,}"
     holders = _format_holders(definition, weight)
     weighted = [is_weighted(question) for question in definition.questions]
     if all(weighted):
         yield f"  Your ballot counts {how_much}{holders}."
     elif any(weighted):
         yield f"  On weighted questions your ballot counts {how_much}{holders}."
-    elif len(definition.classes) == 1:
-        yield "  Every ballot counts once."
     else:
-        yield f"  Every ballot counts once. Yours is still published with its {published}."
-
-    has_several_classes = len(definition.classes) > 1
-    opens_small_classes = definition.small == "accept"
-    is_weight_shown = has_several_classes or (opens_small_classes and any(weighted))
-    is_lone_ballot_withheld = bool(definition.withheld({weight: 1}))
-    if is_weight_shown and not is_lone_ballot_withheld:
-        yield "  If nobody else of your weight votes, your vote can be read from the record."
+        yield "  Every ballot counts once."
+    if len(definition.classes) > 1:
+        yield f"  {shares_notice(counts_by_weight=definition.counts_by_weight)}"
 
 
 def _format_holders(definition: Definition, weight: int) -> str:
@@ -218,8 +210,7 @@ def _trustee_lines(definition: Definition) -> Iterator[str]:
     """Yield who opens the ballots, and how many of them together could break secrecy."""
     names = [trustee.name for trustee in definition.trustees]
     if definition.key_holder:
-        yield f"  The election officer ({names[0]}) holds the key to the ballots. The officer, and"
-        yield "  whoever controls the computer with the key, could see who voted what."
+        yield f"  {key_holder_notice()}"
         return
     if len(names) == 1:
         yield f"  {names[0]} alone opens the ballots, and could see who voted what."

@@ -20,12 +20,14 @@ from quorate_counting.publishing.rule_wording import (
     describe_rules,
     describe_tie_rule,
 )
+from quorate_counting.publishing.secrecy_notices import shares_notice
 from quorate_counting.questions import Question
 from quorate_counting.registry import PLURALITY
 from quorate_counting.result import QuorumCheck
 from quorate_counting.rules import Headcount
 from quorate_counting.shares import WeightUnit
 from quorate_proto.v1.election_pb2 import Corrections, Election, Turnout
+from quorate_record.anonymity import fewest_to_open
 from quorate_record.formats.definition import Definition as SealedDefinition
 from quorate_record.formats.definition import format_fingerprint
 
@@ -240,7 +242,7 @@ def sealed_terms_lines(terms: SealedTerms) -> Iterator[str]:
     else:
         yield from _trustee_lines(terms.trustees)
     yield from _wait_lines(terms.wait_board, terms.wait_last, terms.complaints)
-    yield from _rare_weight_lines(terms.small, terms.min_cast)
+    yield from _rare_weight_lines(terms.small, terms.min_cast, key_holder=terms.key_holder)
     if terms.page:
         yield f"  page     {terms.page.hex()}"
 
@@ -277,7 +279,11 @@ def sealed_definition_lines(
     has_write_ins = any(question.write_ins for question in definition.questions)
     if has_write_ins and definition.strict_review and definition.complaints_s:
         yield "           a review of write-ins starts the time for complaints again"
-    yield from _rare_weight_lines(definition.small, definition.min_cast)
+    yield from _rare_weight_lines(
+        definition.small, definition.min_cast, key_holder=definition.key_holder
+    )
+    if len(definition.classes) > 1:
+        yield f"  ballot   {shares_notice(counts_by_weight=definition.counts_by_weight)}"
     if definition.page:
         yield f"  page     {definition.page.hex()}"
     for rule in _access_lines(definition, members_only=bool(definition.audience)):
@@ -318,12 +324,14 @@ def _wait_lines(first_s: int, last_s: int, complaints_s: int) -> Iterator[str]:
     yield f"           {_span_in_words(complaints_s)} for complaints about the outcome"
 
 
-def _rare_weight_lines(policy: str, least: int) -> Iterator[str]:
+def _rare_weight_lines(policy: str, least: int, *, key_holder: str) -> Iterator[str]:
     """Yield what happens if so few ballots have one weight that they could be told apart."""
     if policy == "withhold" and least > 1:
         yield f"  note     fewer than {least} ballots of equal weight stay sealed, and don't count"
     elif policy == "accept":
-        yield "  note     every ballot counts; the only one of a weight can be read from the record"
+        yield "  note     every ballot counts, whatever its weight"
+    if policy != "withhold" and key_holder and least > 1:
+        yield f"  note     with fewer than {fewest_to_open(least)} ballots in all, none is opened"
 
 
 def _voters_by_weight(definition: SealedDefinition, voters: int) -> str:

@@ -14,6 +14,7 @@ from quorate_office.letters.mailing import LetterElection
 from quorate_office.meetings import weighting
 from quorate_office.meetings.attendance import Attendee
 from quorate_office.roll.members import Member
+from quorate_record.formats.charter import has_tellers
 
 _CODES = {"": "", ELECTION_CODES: "for this meeting only", LASTING_CODES: "lasting"}
 
@@ -128,7 +129,8 @@ def vote_traits(meeting: Meeting, vote: MeetingVote) -> str:
     """Return how a vote is held, to append to its name or state: `, secret, by weight`."""
     draft = vote.draft
     traits = [_manner(vote), weighting.describe_weighting(meeting, vote).lower()]
-    if weighting.sorts_by_weight(meeting, draft):
+    is_chosen = draft.rare_weights_choice is not None or has_tellers(meeting.terms.charter)
+    if is_chosen and weighting.sorts_by_weight(meeting, draft):
         traits.append("every ballot counts" if draft.count_every_ballot else "rare weights secret")
     return "".join(f", {trait}" for trait in traits if trait)
 

@@ -290,6 +290,8 @@ class MeetingsApi(RollApi, AdminApi):
         if stored_meeting is None:
             return VoteResult(ActionOutcome.MEETING_NOT_FOUND)
         await self._check_format_for(draft.questions)
+        if draft.withhold_rare_weights:
+            await self._check_format(DataFormat.V10)
         if draft.needs_format_6:  # an older node would call the draft invalid
             await self._check_format(DataFormat.V6)
         if not draft.questions:  # an agenda item without a vote

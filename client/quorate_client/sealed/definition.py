@@ -8,7 +8,8 @@ root. An *electorate* is such a log for one election. `setup.py` fetches the fac
 Rule 1. The roll is replayed from its log, up to the head that the definition names. So anyone with
         the log gets the same numbers.
 Rule 2. An election that would reveal how somebody voted, such as by a rare weight, is refused,
-        unless its officer has chosen to count every ballot.
+        unless it counts every ballot. Among unequal weights, a key holder or a meeting's chair does
+        so by default, from data format 10. Trustees and tellers do so only by the officer's choice.
 Rule 3. Ballots are mixed apart by weight only if a question uses the weights.
 Rule 4. With an electorate, the classes count the voters who get an entry in it. Once it is written,
         the caller replaces the definition's `roll` by the electorate's head.
@@ -38,6 +39,7 @@ from quorate_proto.signing.x509 import ca_fingerprint
 from quorate_record.anonymity import (
     Ballot,
     anonymity_sets,
+    fewest_to_open,
     list_weights,
     people_by_weight,
     rare_weights,
@@ -50,6 +52,7 @@ from quorate_record.formats.definition import (
     Definition,
     Trustee,
     WeightClass,
+    counts_every_ballot_by_default,
     has_strict_review,
     needs_weights,
     small_in_meeting,
@@ -167,7 +170,7 @@ def build_definition(
     # Named voters may be in any group, and `voters` counts nobody else.
     groups = {group for group, _ in voters} if plain.named_voters else plain.groups
     voters_by_weight = weights_in(voters, groups)
-    definition = _add_weights(definition, written, terms, voters_by_weight)
+    definition = _add_weights(definition, written, terms, voters_by_weight, facts.data_format)
     if plain.has_electorate(sealed=True):
         definition = _add_electorate(definition, plain, voters_by_weight.total(), facts.read_token)
     try:
@@ -186,6 +189,7 @@ def _add_weights(
     written: WrittenElection,
     terms: SealedTerms,
     voters_by_weight: Counter[int],
+    data_format: int,
 ) -> Definition:
     """Return the definition with its weight classes (rule 3). Raises LocalError (rule 2)."""
     plain = written.definition
@@ -205,10 +209,36 @@ def _add_weights(
     if by_heads:  # no question uses the weights, so all ballots are mixed together
         voters_by_weight = Counter({1: voters_by_weight.total()})
 
-    unit = WeightUnit(plain.weight_unit)
-    _check_weights(voters_by_weight, terms, unit, is_weighting_stated=is_weighting_stated)
+    _check_weights(voters_by_weight, is_weighting_stated=is_weighting_stated)
+    terms = settle_rare_weights(terms, voters_by_weight, data_format)
+    _check_holders(voters_by_weight, terms, WeightUnit(plain.weight_unit), data_format)
     classes = [WeightClass(weight, count) for weight, count in sorted(voters_by_weight.items())]
-    return replace(definition, by_heads=by_heads, classes=tuple(classes), questions=questions)
+    return replace(
+        definition,
+        by_heads=by_heads,
+        classes=tuple(classes),
+        min_class=terms.min_class,
+        questions=questions,
+        small=terms.small,
+    )
+
+
+def settle_rare_weights(
+    terms: SealedTerms, weights: Collection[int], data_format: int
+) -> SealedTerms:
+    """Return the terms with the `small` and `min_class` that a key holder has left open (rule 2).
+
+    `weights` are those that the ballots can have.
+    """
+    if not terms.key_holder:
+        return terms
+    is_default = counts_every_ballot_by_default(has_key_holder=True, data_format=data_format)
+    may_count_all = is_default and len(weights) > 1
+    # A higher `min_cast` has no other effect than to withhold ballots.
+    asks_to_withhold = terms.min_cast > MIN_BALLOTS
+    small = terms.small or ("accept" if may_count_all and not asks_to_withhold else "withhold")
+    usual_min_class = 1 if may_count_all and small == "accept" else MIN_BALLOTS
+    return replace(terms, small=small, min_class=terms.min_class or usual_min_class)
 
 
 def _state_weighting(questions: Sequence[Question], plain: PlainDefinition) -> tuple[Question, ...]:
@@ -259,7 +289,7 @@ def build_secret_vote(  # noqa: PLR0913 - a released signature
     entitled: EntitledSet,
     facts: VoteFacts,
     *,
-    count_every_ballot: bool = False,
+    count_every_ballot: bool | None = None,
 ) -> Definition:
     """Return the definition of a meeting's secret vote, for its chair to sign.
 
@@ -275,6 +305,10 @@ def build_secret_vote(  # noqa: PLR0913 - a released signature
     meeting = MeetingVote(charter.chair, entitled, by_heads)
     classes = weight_classes(meeting.weight_of(number) for number in entitled.voters)
 
+    if count_every_ballot is None:  # rule 2
+        count_every_ballot = len(classes) > 1 and counts_every_ballot_by_default(
+            has_key_holder=not charter.has_tellers, data_format=facts.data_format
+        )
     small_class_policy = small_in_meeting(asked, count_every_ballot=count_every_ballot)
     min_class = MIN_BALLOTS if small_class_policy == "withhold" else 1
     _check_people(meeting, min_class, WeightUnit(asked.weight_unit))
@@ -403,14 +437,8 @@ def _read_changes(rows: Sequence[bytes]) -> Iterator[Act]:
                 yield parse_change(to_json(change))
 
 
-def _check_weights(
-    voters_by_weight: Mapping[int, int],
-    terms: SealedTerms,
-    unit: WeightUnit,
-    *,
-    is_weighting_stated: bool,
-) -> None:
-    """Refuse an election without voters, or one in which a weight identifies a voter."""
+def _check_weights(voters_by_weight: Mapping[int, int], *, is_weighting_stated: bool) -> None:
+    """Refuse an election without voters, or with weights that it cannot use."""
     if not voters_by_weight:
         raise local_error(
             "nobody on the signed roll is in the election's groups; see `quorate roll import`",
@@ -424,10 +452,16 @@ def _check_weights(
         )
     _check_class_count(len(voters_by_weight))
 
+
+def _check_holders(
+    voters_by_weight: Counter[int], terms: SealedTerms, unit: WeightUnit, data_format: int
+) -> None:
+    """Refuse an election that has too few voters, in all or of one weight (rule 2)."""
     small_classes = {
         weight: count for weight, count in voters_by_weight.items() if count < terms.min_class
     }
     if not small_classes:
+        _check_countable(voters_by_weight.total(), terms)
         return
     if len(voters_by_weight) == 1:
         [voter_count] = small_classes.values()
@@ -441,6 +475,15 @@ def _check_weights(
         )
     listed_classes = sorted(small_classes.items())[:_MAX_EXAMPLES]
     examples = ", ".join(f"{unit.format(weight)} ({count})" for weight, count in listed_classes)
+    has_key_holder = bool(terms.key_holder)
+    if counts_every_ballot_by_default(has_key_holder=has_key_holder, data_format=data_format):
+        raise local_error(
+            f"fewer than {terms.min_class} voters (min_class) have these weights: {examples}. "
+            "To count every ballot, remove small, min_class and min_cast from the file",
+            code="rare-weights-limited",
+            least=terms.min_class,
+            weights=examples,
+        )
     raise local_error(
         f"fewer than {terms.min_class} voters (min_class) have these weights: "
         f"{examples}. A rare weight can identify a voter; group voters into bands of "
@@ -450,6 +493,20 @@ def _check_weights(
         least=terms.min_class,
         weights=examples,
     )
+
+
+def _check_countable(voter_count: int, terms: SealedTerms) -> None:
+    """Refuse an election whose key holder could not open it even if everybody voted."""
+    least = fewest_to_open(terms.min_cast)
+    if terms.key_holder and terms.small == "accept" and voter_count < least:
+        raise local_error(
+            f"only {voter_count} may vote, and fewer than {least} secret ballots are never "
+            f"opened; use ordinary ballots, or set min_cast = {voter_count} if they accept that "
+            "the result reveals their votes",
+            code="too-few-to-count",
+            count=voter_count,
+            least=least,
+        )
 
 
 def _check_class_count(count: int) -> None:

@@ -182,11 +182,12 @@ class SealedAdminApi(AuditLogApi, RollApi, AdminApi):
         asked: PlainDefinition,
         entitled: EntitledSet,
         *,
-        count_every_ballot: bool = False,
+        count_every_ballot: bool | None = None,
     ) -> Definition:
         """Build the definition of a meeting's secret vote, for its chair to sign.
 
-        `asked` has the vote's questions and rules. Raises LocalError.
+        `asked` has the vote's questions and rules, and `count_every_ballot` is its draft's
+        `rare_weights_choice`. Raises LocalError.
         """
         self._check_open()
         current_cas = [ca_fingerprint(ca) for ca in load_authorities(self._profile.ca)]

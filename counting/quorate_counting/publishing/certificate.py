@@ -104,7 +104,7 @@ def certificate(
         hashes=[(label, value) for label, value in hashes if value],
         corrections=describe_corrections(publication, gettext, format_time),
         remarks=describe_remarks(publication, gettext, format_time),
-        small_print=gettext("For anybody who wants to check the count"),
+        small_print=gettext("For auditors"),
         about_sealed=publication.about_sealed,
         declaration=gettext("We certify that this is the result of the vote."),
         signers=(gettext("Election officer"), gettext("Chair or witness")),

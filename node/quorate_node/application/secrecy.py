@@ -14,7 +14,12 @@ from typing import NamedTuple
 from quorate_common.messages import Message
 from quorate_record import anonymity
 from quorate_record.anonymity import AnonymitySet, Ballot
-from quorate_record.formats.definition import Definition, needs_weights
+from quorate_record.formats.charter import has_tellers
+from quorate_record.formats.definition import (
+    Definition,
+    counts_every_ballot_by_default,
+    needs_weights,
+)
 from quorate_record.formats.meeting_vote import MIN_BALLOTS
 from quorate_record.meetings import VoteDraft
 from quorate_replication import Elections, Replica
@@ -40,12 +45,19 @@ class _FrozenBallots(NamedTuple):
 async def vote_warnings(replica: Replica, name: str, draft: VoteDraft) -> list[Message]:
     """Return the warning about the weights of a secret vote, before it opens in meeting `name`.
 
-    It counts the members who take part now or, until enough of them do, all members.
+    It counts the members who take part now or, until enough of them do, all members. A chair who
+    counts every ballot gets none: the form and the ballot say what the totals can give away.
     """
+    data_format = replica.status.configuration.format
 
     def query(state: Elections) -> Message | None:
         meeting = state.meetings.get(name)
         if meeting is None:
+            return None
+        counts_by_default = counts_every_ballot_by_default(
+            has_key_holder=not has_tellers(meeting.terms.charter), data_format=data_format
+        )
+        if counts_by_default and not draft.withhold_rare_weights:
             return None
         definition = draft.definition(meeting.terms, ends_us=0)  # the end does not matter here
         questions = [

@@ -98,7 +98,7 @@ def _parse_sealed_terms(table: Mapping[str, object]) -> SealedTerms:
     is_held = "key_holder" in table
     default = SealedTerms.held_by_officer() if is_held else SealedTerms(_trustee_names(table))
     small = table.get("small", default.small)
-    if small not in SMALL_CLASS_POLICIES:
+    if "small" in table and small not in SMALL_CLASS_POLICIES:
         raise ElectionFileError(
             ("small",), f'must be "{SMALL_CLASS_POLICIES[0]}" or "{SMALL_CLASS_POLICIES[1]}"'
         )
@@ -229,7 +229,9 @@ def _name(value: object, place: FieldPath) -> str:
 
 
 def _integer(table: Mapping[str, object], key: str, default: int, least: int, most: int) -> int:
-    value = table.get(key, default)
+    if key not in table:
+        return default
+    value = table[key]
     if type(value) is not int or not least <= value <= most:  # `isinstance` would accept true
         raise ElectionFileError(
             (key,),

@@ -23,7 +23,7 @@ from quorate_client import (
 from quorate_common.messages import Message
 from quorate_office.election_sets import about_part, find_whole
 from quorate_proto.v1.election_pb2 import Election
-from quorate_record.anonymity import ONLINE_CODES
+from quorate_record.anonymity import ONLINE_CODES, ballots_needed
 from quorate_record.formats.meeting_vote import MIN_BALLOTS
 
 _ABOUT_TURNOUT = {"vote-ballots-missing", "proxies-few-people", "proxies-few-people-of"}
@@ -139,11 +139,12 @@ def _missing_ballots(client: Client, election: Election) -> list[Message]:
 
 
 def _withholds_all(client: Client, vote: MeetingVote) -> bool:
-    """Return whether a secret vote has so few ballots that its rules withhold all of them."""
-    if vote.ballots + vote.paper_marks >= MIN_BALLOTS:
+    """Return whether a secret vote has so few ballots that none of them would be opened."""
+    ballots = vote.ballots + vote.paper_marks
+    if ballots >= MIN_BALLOTS:
         return False
     sealed = client.get_sealed_election(vote.name, e=vote.sealed)
-    return sealed.definition.small == "withhold"
+    return ballots_needed(sealed.definition, ballots) > 0
 
 
 def _too_few_ballots(client: Client, election: Election) -> list[Message]:
@@ -151,13 +152,12 @@ def _too_few_ballots(client: Client, election: Election) -> list[Message]:
     if not election.sealed or _awaits_post(election):
         return []
     sealed = client.get_sealed_election(election.name, e=election.sealed)
-    terms = sealed.definition
     ballots = election.turnout.voted + election.paper.marks
-    ballots_by_weight = {1: ballots}
-    if sealed.stage is not SealedStage.OPEN or not terms.withheld(ballots_by_weight):
+    least = ballots_needed(sealed.definition, ballots)
+    if sealed.stage is not SealedStage.OPEN or not least:
         return []
     text = (
-        f"fewer than {terms.min_cast} ballots are cast. If voting ends now, they are withheld and "
+        f"fewer than {least} ballots are cast. If voting ends now, they are withheld and "
         "not counted"
     )
-    return [Message(text, code="would-withhold-all", least=terms.min_cast)]
+    return [Message(text, code="would-withhold-all", least=least)]

@@ -227,7 +227,7 @@ def _review_part(
 
 def _small_district_warning(part: WrittenElection, count: int) -> Message:
     terms = part.sealed
-    if terms is None or terms.small != "withhold":
+    if terms is None or terms.small == "accept":
         text = (
             f"only {count} may vote, which is too few for secrecy: the result can reveal how they "
             "voted"

@@ -105,11 +105,16 @@ REPLACED_TEXTS = {
         "you voted."
     ): [("If few others of your weight vote, the result can reveal how you voted.")],
     _(
-        "Few voters hold the same amount in {shares} as you, so the result can reveal how you "
-        "voted."
+        "Votes count by {shares}. The totals can give your vote away, and whoever recounts may "
+        "see it."
     ): [
-        ("Your weight is rare, so the result can reveal how you voted."),
-        ("Few voters have the same share, so the result can reveal how you voted."),
+        (
+            "Votes count by shares. The totals can give your vote away, and whoever recounts may "
+            "see it."
+        )
+    ],
+    _("The quorum counts by {shares}, so whoever recounts may see your vote."): [
+        ("The quorum counts by shares, so whoever recounts may see your vote.")
     ],
     _(
         "In a count by {shares}, your ballot counts once, or with the amount on your "
@@ -124,25 +129,6 @@ REPLACED_TEXTS = {
             "Your ballot counts once, or as many times as the weight on your invitation. If few "
             "others of your weight vote, the result can reveal how you voted."
         ),
-    ],
-    _(
-        "Each vote is published with its amount in {shares}. The fewer voters have yours, the "
-        "easier your vote is to guess."
-    ): [
-        (
-            "Each vote is published with its weight. The fewer voters have yours, the easier your "
-            "vote is to guess."
-        )
-    ],
-    _(
-        "In a count by {shares}, your ballot counts once, or with the amount on your "
-        "invitation. Each vote is published with its amount in {shares}. The fewer voters have "
-        "yours, the easier your vote is to guess."
-    ): [
-        (
-            "Your ballot counts once, or as many times as the weight on your invitation. The "
-            "weight is published with each vote: the fewer share it, the easier yours is guessed."
-        )
     ],
     _(
         "Ballots that their voters say they did not cast: {count}, with {weight} in {shares} "
@@ -175,10 +161,6 @@ REPLACED_TEXTS = {
             "not count."
         )
     ],
-    _(
-        "If nobody else with your amount in {shares} votes, your vote can be read from the "
-        "published ballots."
-    ): [("If nobody else of your weight votes, your vote can be read from the published ballots.")],
     _(
         "In any election, the result itself can reveal your vote: if very few vote, if all "
         "agree, or if ballots are weighted and few others have your amount in {shares}. "

@@ -18,6 +18,7 @@ from quorate_common.messages import message_of
 from quorate_office.jobs.runner import Runner
 from quorate_office.meetings import secret
 from quorate_office.meetings.write_ins import confirm_reviewed
+from quorate_office.sealed.key_holder import TOO_FEW_TO_OPEN
 from quorate_office.sharing import StoreOutcomeUnknownError, StoreUnavailableError
 
 RETRY_S = 2.0
@@ -44,6 +45,13 @@ class SecretCount:
     name: str = ""
     problem: LocalError | None = None
     look_from: float = 0.0
+
+    @property
+    def has_too_few_ballots(self) -> bool:
+        """Whether the vote cannot be counted, and can only be annulled."""
+        if self.problem is None:
+            return False
+        return getattr(message_of(self.problem), "code", "") == TOO_FEW_TO_OPEN
 
 
 class SecretCounts:

@@ -14,7 +14,8 @@ from quorate_counting.definition import ELECTION_CODES
 from quorate_counting.display import visible
 from quorate_office.letters.mailing import LetterElection
 from quorate_office.letters.wording import Wording
-from quorate_record.formats.charter import Charter
+from quorate_record.anonymity import ballots_needed
+from quorate_record.formats.charter import Charter, has_tellers
 from quorate_record.formats.definition import Definition
 from quorate_record.meetings import MeetingTerms
 
@@ -90,9 +91,11 @@ def _election_paragraphs(wording: Wording, ballot: LetterElection) -> Iterator[P
 
 def _meeting_paragraphs(wording: Wording, terms: MeetingTerms) -> Iterator[Paragraph]:
     yield Paragraph(wording("page.title"), wording("page.meeting"))
-    if terms.charter:
+    if has_tellers(terms.charter):
         names = wording.names([trustee.name for trustee in Charter.read(terms.charter).trustees])
         yield Paragraph(wording("trustees.title"), wording("trustees.meeting", names=names))
+    elif terms.charter:
+        yield Paragraph(wording("trustees.title"), wording("trustees.officer"))
     yield Paragraph(wording("roll_call.title"), wording("roll_call.text"))
     yield Paragraph(wording("attendance.title"), wording("attendance.text"))
     yield Paragraph(wording("roll.title"), wording("roll.text"))
@@ -142,10 +145,23 @@ def _sealed_paragraphs(
                     visible(part.title), wording("colon"), text
                 )
             yield Paragraph(wording("weight.title"), text)
-    if definition.min_cast > 1:
+    yield from _low_turnout_paragraphs(wording, parts or [definition])
+    published = [wording("published.text")]
+    if any(len(part.classes) > 1 for part in parts or [definition]):
+        published.append(wording("published.weights"))
+    yield Paragraph(wording("published.title"), Markup(" ").join(published))
+
+
+def _low_turnout_paragraphs(wording: Wording, parts: Sequence[Definition]) -> Iterator[Paragraph]:
+    """Say what happens to a few ballots. In a set, the parts of unequal weights decide the text."""
+    definition = max(parts, key=lambda part: len(part.classes))
+    if definition.min_cast == 1:
+        return
+    if definition.key_holder and definition.small == "accept":
+        text = wording("small.all", least=ballots_needed(definition, 1))
+    else:
         text = wording(f"small.{definition.small}", least=definition.min_cast)
-        yield Paragraph(wording("small.title"), text)
-    yield Paragraph(wording("published.title"), wording("published.text"))
+    yield Paragraph(wording("small.title"), text)
 
 
 def _verification_notes(wording: Wording, definition: Definition) -> Iterator[Markup]:
@@ -172,7 +188,11 @@ def _weight_text(wording: Wording, definition: Definition) -> Markup:
         [only_class] = definition.classes
         times = wording("weight.times", count=only_class.weight)
         return wording("weight.same", times=times, holders=wording.number(only_class.holders))
-    sentences = [wording("weight.shares" if unit else "weight.classes")]
+    sentences = list[Markup]()
+    if len(definition.classes) > 1:
+        sentences.append(
+            wording("weight.secret" if definition.counts_by_weight else "weight.quorum")
+        )
     for weight_class in definition.classes:
         holders = wording.number(weight_class.holders)
         if unit:

@@ -370,9 +370,7 @@ TEXTS: Mapping[str, str] = {
     "trustees.title": "Who opens the ballots.",
     "trustees.one": "{names}, who could also find out how each of you voted.",
     "trustees.officer": (
-        "The election officer, who alone holds the key. This officer, whoever controls "
-        "the computer with the key, and whoever serves the voting page could find out how you "
-        "voted."
+        "Secret ballot, but an officer or whoever runs the servers could find out your vote."
     ),
     "trustees.many": (
         "{names}, in this order. Any {enough} of them together could find out, against the "
@@ -401,10 +399,11 @@ TEXTS: Mapping[str, str] = {
     ),
     "weight.title": "Your weight.",
     "weight.same": "Your ballot counts {times}, as do those of all {holders} voters.",
-    "weight.classes": (
-        "Your ballot counts once, or as many times as the weight on your invitation. The weight is "
-        "published with each vote: the fewer share it, the easier yours is guessed."
+    "weight.secret": (
+        "Votes count by shares. The totals can give your vote away, and whoever recounts may see "
+        "it."
     ),
+    "weight.quorum": "The quorum counts by shares, so whoever recounts may see your vote.",
     "weight.shares": (
         "Where ballots are weighted, yours counts with the share on your invitation. If few "
         "others with the same share vote, the result can reveal how you voted."
@@ -422,11 +421,13 @@ TEXTS: Mapping[str, str] = {
         "If fewer than {least} ballots of one weight are cast, they are never opened, and do "
         "not count."
     ),
+    "small.all": "If fewer than {least} ballots are cast, they stay locked and do not count.",
     "small.accept": (
         "Even if fewer than {least} ballots of one weight are cast, they are opened and "
         "counted. Then others may find out how these people voted."
     ),
     "published.title": "What is published.",
+    "published.weights": "Where votes count unequally, members may get only the totals.",
     "published.text": (
         "The numbers that voted, with their weights, and all votes, shuffled and without numbers."
         " No names, but anyone with the list of voters knows your number."

@@ -33,6 +33,7 @@ class ChairOverview:
         outdated_instructions: by vote, how many proxy instructions are for an earlier wording.
         waiting_requests: the number of requests for a proxy that need an officer's decision.
         needs_key: whether secret votes are set up, and their key is not on this machine.
+        asks_about_rare_weights: whether a secret vote withholds them unless its draft says not to.
     """
 
     excluded_names: Mapping[int, str]
@@ -46,6 +47,7 @@ class ChairOverview:
     needs_key: bool
     is_key_kept: bool
     lacks_backup: bool
+    asks_about_rare_weights: bool
 
 
 def read_chair_overview(
@@ -93,7 +95,14 @@ def read_chair_overview(
         needs_key=needs_key(folder, meeting.terms),
         is_key_kept=is_kept(folder, meeting.terms),
         lacks_backup=lacks_backup(folder, meeting.terms),
+        asks_about_rare_weights=_asks_about_rare_weights(client, meeting),
     )
+
+
+def _asks_about_rare_weights(client: Client, meeting: Meeting) -> bool:
+    if not any(weighting.sorts_by_weight(meeting, vote.draft) for vote in meeting.votes):
+        return False
+    return weighting.asks_about_rare_weights(meeting, client.get_roll_head().data_format)
 
 
 def _describe_lost_proxies(

@@ -39,7 +39,13 @@ from quorate_office.meetings import roll_calls
 from quorate_office.meetings.codes import creating, follow_members
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.meetings.votes import is_unopened, with_new_choices
-from quorate_office.meetings.weighting import can_store_rule, follow_rule, rule_of, sorts_by_weight
+from quorate_office.meetings.weighting import (
+    asks_about_rare_weights,
+    can_store_rule,
+    follow_rule,
+    rule_of,
+    sorts_by_weight,
+)
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.shares.units import check_rules, with_unit_of
 from quorate_office.terms import NOTHING_CHOSEN, Chosen, settle_meeting
@@ -139,8 +145,11 @@ def change_terms(
     follow_members(client, codes, replace(meeting, terms=terms))
 
     distinct_warnings = list(dict.fromkeys(chain(*warnings_by_name.values())))
-    withholds = any(
+    lacks_choice = any(
         sorts_by_weight(meeting, draft) and not draft.count_every_ballot for draft in reweighted
+    )
+    withholds = lacks_choice and asks_about_rare_weights(
+        meeting, client.get_roll_head().data_format
     )
     return Changed(distinct_warnings, withholds)
 

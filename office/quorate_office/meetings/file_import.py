@@ -71,6 +71,7 @@ def save_meeting(
     _refuse_ambiguities(written, known)
     written = _settled(written, known)
     drafts = _drafts_with_exclusions(client, codes, written)
+    drafts = _stating_withholding(client, written, known, drafts)
     terms = replace(written.terms, weighted=_rule_to_store(client, known, written))
     terms = with_unit_of(codes, terms) if known is None else _as_change_of(known, terms)
     if written.terms.weighted is False:
@@ -151,6 +152,23 @@ def find_meeting(client: Client, name: str) -> Meeting | None:
         return None
 
 
+def _stating_withholding(
+    client: Client, written: WrittenMeeting, known: Meeting | None, drafts: _Drafts
+) -> dict[str, VoteDraft]:
+    """Return the drafts with the file's `small = "withhold"`, where the cluster can store it."""
+    stated = dict(drafts)
+    for name, vote in written.votes_by_name.items():
+        stored = None if known is None else known.vote(name)
+        # A vote that has opened without the statement cannot change, and needs none.
+        is_fixed = stored and not is_unopened(stored) and not stored.draft.withhold_rare_weights
+        if vote.small == "withhold" and not is_fixed:
+            data_format = client.get_roll_head().data_format
+            stated[name] = weighting.with_rare_weights(
+                drafts[name], data_format, count_every_ballot=False
+            )
+    return stated
+
+
 def _drafts_with_exclusions(
     client: Client, codes: CodeList | None, written: WrittenMeeting
 ) -> dict[str, VoteDraft]:
@@ -211,7 +229,8 @@ def _refuse_differences(known: Meeting, terms: MeetingTerms, drafts: _Drafts) ->
         differing.append(known.name)
     for name, draft in drafts.items():
         stored = known.item(name)
-        if stored and stored.draft.digest != draft.digest:
+        unstated = replace(draft, withhold_rare_weights=False)  # as saved before data format 10
+        if stored and stored.draft.digest not in {draft.digest, unstated.digest}:
             differing.append(name)
     if differing:
         raise LocalError(
@@ -305,8 +324,9 @@ def _weighting_warnings(
     if any(vote_lacks_weighting(client, saved, vote.draft) for vote in unopened):
         warnings.append(f"{written.name}: {VOTES_LACK_WEIGHTING}")  # before the hall is full
     without_choice = {name for name, vote in written.votes_by_name.items() if not vote.small}
+    must_choose = weighting.asks_about_rare_weights(saved, client.get_roll_head().data_format)
     for name, draft in drafts.items():
-        if name not in changed or name not in without_choice:
+        if not must_choose or name not in changed or name not in without_choice:
             continue
         if weighting.sorts_by_weight(saved, draft) and not weighting.secrecy_risk(changed[name]):
             warnings.append(f'{name}: {weighting.WITHHOLDS}; small = "accept" counts every ballot')

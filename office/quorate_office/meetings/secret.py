@@ -146,7 +146,7 @@ def open_secret_vote(
         charter,
         vote,
         definition,
-        count_every_ballot=prepared.draft.count_every_ballot,
+        count_every_ballot=prepared.draft.rare_weights_choice,
     )
     with unlock(folder, current.terms) as session:
         chair = session.keys.signing

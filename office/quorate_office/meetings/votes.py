@@ -360,7 +360,7 @@ def open_repeat(  # noqa: PLR0913 - those of a run-off, and one choice
     title = gettext("Repeat: %(title)s") % {"title": title_for(original.draft.title)}
     draft = replace(original.draft, title=title)
     if count_every_ballot:
-        draft = replace(draft, count_every_ballot=True)
+        draft = replace(draft, count_every_ballot=True, withhold_rare_weights=False)
     name = add_after(client, current, original, repeat_name(original.name), draft)
     return open_vote(client, folder, meeting, name, codes=codes, accepts=accepts)
 

@@ -27,7 +27,8 @@ from quorate_office.meetings.votes import is_unopened
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.shares.units import check_rules
 from quorate_record.anonymity import ordinary_weights_warning
-from quorate_record.formats.definition import needs_weights
+from quorate_record.formats.charter import has_tellers
+from quorate_record.formats.definition import counts_every_ballot_by_default, needs_weights
 from quorate_record.formats.meeting_vote import MIN_BALLOTS
 from quorate_record.meetings import VoteDraft
 
@@ -186,6 +187,24 @@ def sorts_by_weight(meeting: Meeting, draft: VoteDraft) -> bool:
         for question in definition.questions
     ]
     return draft.secret and has_weights(meeting) and needs_weights(questions)
+
+
+def asks_about_rare_weights(meeting: Meeting, data_format: int) -> bool:
+    """Return whether the officer must choose for them. Otherwise every ballot counts by default."""
+    has_key_holder = not has_tellers(meeting.terms.charter)
+    return not counts_every_ballot_by_default(
+        has_key_holder=has_key_holder, data_format=data_format
+    )
+
+
+def with_rare_weights(draft: VoteDraft, data_format: int, *, count_every_ballot: bool) -> VoteDraft:
+    """Return the draft with the officer's choice. Before data format 10, silence withholds."""
+    states_withholding = not count_every_ballot and data_format >= DataFormat.V10
+    return replace(
+        draft,
+        count_every_ballot=draft.secret and count_every_ballot,
+        withhold_rare_weights=draft.secret and states_withholding,
+    )
 
 
 def describe_weighting(

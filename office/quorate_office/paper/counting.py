@@ -39,7 +39,7 @@ from quorate_proto.signing.confusables import name_key, tidy
 from quorate_proto.signing.encoding import from_json
 from quorate_proto.v1.office_pb2 import PaperMark
 from quorate_proto.v1.sealed_pb2 import CastSealedBallotRequest
-from quorate_record.anonymity import ONLINE_CODES, papers_warning
+from quorate_record.anonymity import ONLINE_CODES, ballots_needed, papers_warning
 from quorate_record.crypto.onion import SEED_BYTES, seal_ballot
 from quorate_record.formats import signed_messages
 from quorate_record.formats.definition import Definition as SealedDefinition
@@ -365,12 +365,12 @@ def _warnings(poll: Poll, stack: Sequence[Papers]) -> Iterator[Message]:
     yield from warnings_of(poll.election, ONLINE_CODES)
     yield from _spoilt_paper_warnings(poll, stack)
     ballots = poll.election.turnout.voted + sum(papers.ballots for papers in stack)
-    if poll.sealed and poll.sealed.withheld({1: ballots}):
+    if poll.sealed and (least := ballots_needed(poll.sealed, ballots)):
         yield Message(
-            f"with fewer than {poll.sealed.min_cast} ballots, online and on paper together, none "
+            f"with fewer than {least} ballots, online and on paper together, none "
             "is counted, to keep them secret",
             code="paper-too-few",
-            least=poll.sealed.min_cast,
+            least=least,
         )
 
 

@@ -181,7 +181,7 @@ def _election_facts(gettext: Translate, poll: Poll, *, is_exposed: bool) -> Iter
             "tell how you voted."
         )
         if poll.sealed:
-            warning += " " + gettext("If you spoil an answer, so can anybody who checks the count.")
+            warning += " " + gettext("If you spoil an answer, so can whoever recounts.")
         yield warning
 
 
@@ -195,7 +195,7 @@ def _meeting_facts(gettext: Translate, person: marking.Person) -> Iterator[str]:
         yield gettext("%(holder)s held your proxy at that time.")
     yield gettext(
         "If few papers are like yours, the tellers can tell how you voted. If you then spoil an "
-        "answer in a secret vote, so can anybody who checks the count."
+        "answer in a secret vote, so can whoever recounts."
     )
 
 

@@ -60,8 +60,8 @@ def _settings_to_keep(setup: SetupFolder, new_table: Table) -> Table:
         return {}
     old_election = setup.written()
     keys = set(_ONLY_IN_FILES)
-    if old_election.definition.uses_weights:
-        keys.discard("small")  # the form asks for it then
+    if any(part.definition.uses_weights for part in old_election.parts or [old_election]):
+        keys.discard("small")  # the form asks for it then, or every ballot counts
     if "key_holder" in old_table and "key_holder" in new_table:
         keys |= _WAITS - {"complaints"}
     if new_table.keys() & ACCESS_FIELDS:  # it has its own list of voters then

@@ -4,6 +4,7 @@ These are the ordinary steps of an officer and of a sole trustee, one after the 
 looks at what is done, so all can be repeated after an interruption at any point.
 """
 
+import shlex
 import time
 from collections.abc import Callable, Iterable
 from functools import partial
@@ -15,11 +16,13 @@ from quorate_client import (
     Client,
     ElectionSet,
     ElectionState,
+    LocalError,
     NotDone,
     SealedElection,
     SealedStage,
 )
 from quorate_client.errors import local_error
+from quorate_common.messages import message_of
 from quorate_office.election_sets import find_set, find_whole, require_announced
 from quorate_office.refusal import require_no_paper_awaited
 from quorate_office.roll.electorates.writing import Progress
@@ -31,6 +34,7 @@ from quorate_office.sealed.restored import require_resumed
 from quorate_office.sealed.setups import find_sealed
 from quorate_office.store.locks import is_shared
 from quorate_proto.v1.election_pb2 import Election
+from quorate_record.anonymity import ballots_needed
 from quorate_record.audit.outcome import count_record
 from quorate_record.audit.report import format_utc
 from quorate_record.formats import archive
@@ -44,6 +48,9 @@ NODES_TIMEOUT_S = 120.0
 """For each step of the nodes. They wait a minute for a missing node before they sign the board."""
 COUNT_STEPS = 3
 """The nodes sign the board (the list of ballots); the ballots are opened; the count is checked."""
+TOO_FEW_TO_OPEN = "too-few-to-open"
+"""The code of the error after which the officer can only annul the election."""
+_TOO_FEW = "Too few ballots"
 _LAYER = 1
 """The officer is the only trustee, so the ballots have one layer of encryption."""
 _MINUTE_US = 60_000_000
@@ -161,11 +168,20 @@ def _count_parts(
     parts = _unpublished(election_set)
     for part in parts:
         require_no_paper_awaited(client, part.name)
+    refusals = list[LocalError]()
     for done, part in enumerate(parts):
         progress(done, len(parts))
-        result = count(part.name)
+        try:
+            result = count(part.name)
+        except LocalError as error:
+            if getattr(message_of(error), "code", "") != TOO_FEW_TO_OPEN:
+                raise
+            refusals.append(error)  # a small district does not hold up the others
+            continue
         if result.outcome != ActionOutcome.DONE:
             return result
+    if refusals:
+        raise refusals[0]
     return ActionResult(ActionOutcome.DONE)
 
 
@@ -198,6 +214,8 @@ def open_ballots(
     audited = _audited(client, election.definition)
     if audited.turn > _LAYER:  # an earlier attempt has handed them in
         return
+    if refusal := refusal_to_open(election.definition, len(audited.record.rows)):
+        raise refusal
     session.accept(trustee, election.definition)  # a restored key has forgotten it
     now_us = time.time_ns() // 1000
     context = DecryptionContext(trustee, audited, now_us)
@@ -219,6 +237,21 @@ def open_ballots(
         record_opening(folder, election.definition, audited.steps[_LAYER - 1], write_signing_log)
     files = decrypt.open_ballots(context, LayerKey(_LAYER, trustee.keys.opening))
     client.put_opening(election.definition.e, files)
+
+
+def refusal_to_open(definition: Definition, ballots: int) -> LocalError | None:
+    """Return the error for ballots so few that the totals would be the votes, if they are."""
+    least = ballots_needed(definition, ballots)
+    if not least or definition.small == "withhold":  # the count itself leaves those sealed
+        return None
+    command = shlex.join(["quorate", "election", "annul", definition.title, "--reason", _TOO_FEW])
+    return local_error(
+        f"{definition.title}: fewer than {least} ballots were cast, so the result would reveal the "
+        f"votes, and nothing was opened; annul it: {command}",
+        code=TOO_FEW_TO_OPEN,
+        name=definition.title,
+        least=least,
+    )
 
 
 def check_and_publish(client: Client, election: SealedElection) -> ActionResult:

@@ -14,7 +14,7 @@ Everything here raises LocalError, and what the client raises.
 
 import shlex
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import NamedTuple
 
@@ -26,9 +26,11 @@ from quorate_client import (
     NotDone,
     NotFound,
     SealedElection,
+    SealedTerms,
     WrittenElection,
 )
 from quorate_client.errors import local_error
+from quorate_client.sealed.definition import settle_rare_weights
 from quorate_client.validation import from_microseconds
 from quorate_common.messages import Message
 from quorate_counting.pitfalls import find_pitfalls
@@ -48,7 +50,11 @@ from quorate_office.sealed.passphrase import forget_passphrases
 from quorate_office.sealed.setup_folder import SetupFolder, delete_document, missing_keys
 from quorate_proto.signing.encoding import to_base64
 from quorate_record.anonymity import quorum_weights_warning, secret_weights_warning
-from quorate_record.formats.definition import Definition, format_fingerprint
+from quorate_record.formats.definition import (
+    Definition,
+    counts_every_ballot_by_default,
+    format_fingerprint,
+)
 
 DONE = ActionResult(ActionOutcome.DONE)
 
@@ -324,11 +330,23 @@ def draft_warnings(client: Client, setup: SetupFolder, written: WrittenElection)
     known_codes = {warning.code for warning in warnings}
     warnings += [ambiguity for ambiguity in written.warnings if ambiguity.code not in known_codes]
     if definition.uses_weights and written.sealed:
-        warn = secret_weights_warning if definition.counts_by_weight else quorum_weights_warning
-        warning = warn(weights, definition.weight_unit, written.sealed.min_class)
-        if warning:
-            warnings.append(warning)
+        warnings += _secrecy_warnings(client, written, written.sealed, weights)
     return warnings
+
+
+def _secrecy_warnings(
+    client: Client, written: WrittenElection, terms: SealedTerms, weights: Mapping[int, int]
+) -> list[Message]:
+    """Warn of rare weights. For a key holder, the summary and the ballot say what they reveal."""
+    data_format = client.get_roll_head().data_format
+    has_key_holder = bool(terms.key_holder)
+    if counts_every_ballot_by_default(has_key_holder=has_key_holder, data_format=data_format):
+        return []
+    min_class = settle_rare_weights(terms, weights, data_format).min_class
+    definition = written.definition
+    warn = secret_weights_warning if definition.counts_by_weight else quorum_weights_warning
+    warning = warn(weights, definition.weight_unit, min_class)
+    return [warning] if warning else []
 
 
 def require_ballot(client: Client, setup: SetupFolder, written: WrittenElection) -> None:

@@ -102,6 +102,14 @@ class Charter(Document):
         )
 
 
+def has_tellers(charter: bytes) -> bool:
+    """Return whether a meeting's terms name tellers. Without a charter, the chair gets the key."""
+    try:
+        return bool(charter) and Charter.read(charter).has_tellers
+    except ValueError:  # no vote opens under such a charter, so the stricter answer costs nothing
+        return True
+
+
 def sign_as_chair(definition: Definition, key: Ed25519PrivateKey) -> Definition:
     """Return a meeting's vote with the chair's signature."""
     unsigned = _with_signature(definition, b"")

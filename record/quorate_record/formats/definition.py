@@ -183,6 +183,15 @@ def small_in_meeting(asked: PlainDefinition, *, count_every_ballot: bool) -> str
     return "accept" if count_every_ballot and needs_weights(questions) else "withhold"
 
 
+def counts_every_ballot_by_default(*, has_key_holder: bool, data_format: int) -> bool:
+    """Return whether ballots of rare weights are opened, unless the officer says otherwise.
+
+    From data format 10, members get only the hashes of such votes. The last trustee or teller sees
+    the votes themselves, and a key holder could read them anyway.
+    """
+    return has_key_holder and data_format >= DataFormat.V10
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Definition:
     """A sealed election. Times are microseconds since 1970 UTC; waits are seconds.
@@ -336,6 +345,11 @@ class Definition:
         if len(self.trustees) < _MIN_TRUSTEES_FOR_SHARING:
             return 0
         return len(self.trustees) // 2 + 1
+
+    @property
+    def counts_by_weight(self) -> bool:
+        """Whether any question's totals add up weights. Otherwise only a quorum may use them."""
+        return any(question.weighted is not False for question in self.questions)
 
     def ballot_weight(self, number: int, on_roll: int) -> int:
         """Return the weight of an entitled voter's ballot, given their weight on the roll."""

@@ -426,7 +426,6 @@ class CommandLine:
             option = f"--{name.replace('_', '-')}"
             options.append(option if value is True else f"{option}={value}")
         options += _flag("--secret", vote.is_sealed)
-        options += _flag("--count-every-ballot", vote.counts_every_ballot)
         if vote.weighted != vote.meeting.weighted:
             options.append("--weighted" if vote.weighted else "--one-vote-each")
         options += _flag("--roll-call", vote.is_roll_call)

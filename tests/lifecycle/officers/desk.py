@@ -260,10 +260,7 @@ class Desk(CommandLine):
         }
         if election.is_sealed and election.rule and election.rule.has_write_ins:
             given["held_complaints"] = "0"  # the model confirms without the usual 24 hours
-        rare = self._rare_weights(election)
-        self._send(
-            "/draft/write", given, if_asked=rare, button={"do": "save", "groups": election.groups}
-        )
+        self._send("/draft/write", given, button={"do": "save", "groups": election.groups})
 
     def call_for_nominations(self, election, *, by_hand):
         self._write_draft(replace(election, choices=(by_hand,)))
@@ -321,12 +318,6 @@ class Desk(CommandLine):
         self.world.kept_file(election, "words").write_text(words)
         self._open("/secret", file=file)
         self._send("/secret/announce", {"passphrase": words})
-
-    def _rare_weights(self, election):
-        """Return the answer to the question what happens to ballots of rare weights."""
-        if not (election.is_sealed and election.weighted):
-            return {}
-        return {"small": "accept" if election.counts_every_ballot else "withhold"}
 
     def _manage(self, election, action, **given):
         self._open("/election", name=election.name)
@@ -555,7 +546,7 @@ class Desk(CommandLine):
             "roll_call": _tick(vote.is_roll_call),
             "excluded": excluded.number if excluded else "",
         }
-        asked = self._rare_weights(vote)
+        asked = {}
         is_asked = (
             not vote.meeting.weighted and "weighted" not in self._forms("/meeting/vote")[0].fields
         )

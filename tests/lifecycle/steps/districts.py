@@ -110,7 +110,8 @@ def _file_of(world, election_set):
         "audience": "members",
     }
     if election_set.is_secret:
-        settings |= {"key_holder": "officer", "small": "accept", "min_class": 1}
+        # A district may be so small that the usual limits would leave it without a result.
+        settings |= {"key_holder": "officer", "min_cast": 1, "min_class": 1}
     else:
         settings |= {"sealed": False, "title": election_set.name}
     lines = [f"{key} = {json.dumps(value)}" for key, value in settings.items()]

@@ -1,7 +1,7 @@
 """Elections from their announcement to their deletion, and the time between."""
 
 from collections import Counter
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from datetime import timedelta
 
 from lifecycle.bylaws import RULES, CumulativeWriteIns, WriteIns
@@ -43,7 +43,7 @@ def evening_of(day):
 def draft(world, choose, kind, **terms):
     """Return the model of a new election or vote. `terms` has the fields that are settled."""
     counts_every_ballot = (
-        kind != "plain" and terms["weighted"] and choose.chance("every ballot", 0.3)
+        kind == "trustees" and terms["weighted"] and choose.chance("every ballot", 0.3)
     )
     name = f"vote{choose.key:0>5}"
     choices = choose.pick("question", [MOTION, CANDIDATES])
@@ -312,11 +312,13 @@ def _close(world, choose, election):
     if not election.meeting:
         world.officer.close(election)
     elif len(election.ballots) < MIN_BALLOTS:  # the desk may object, and a script is only warned
-        CommandLine(world).close_vote(election)
+        with suppress(RefusedError) if election.has_too_few_to_open else nullcontext():
+            CommandLine(world).close_vote(election)
     else:
         world.officer.close_vote(election)
     election.end_voting(world.now)
-    if election.meeting and election.stage == "closed":  # closing such a vote also counts it
+    is_counted = election.meeting and not election.has_too_few_to_open  # closing it does that
+    if is_counted and election.stage == "closed":
         election.stage = "published"
     assert not any(cast() for cast in ballots), f"{election} takes a ballot after its end"
     world.settle()
@@ -335,7 +337,11 @@ def count(world, choose):
     """Bring an election to its result, and perhaps mail that."""
     election = choose.pick("which", uncounted(world))
     bring_to_result(world, choose, election)
-    if election.meeting or not choose.chance("mail the result", 0.4):
+    if (
+        election.meeting
+        or election.stage == "annulled"
+        or not choose.chance("mail the result", 0.4)
+    ):
         return
     if election.awaits_review:
         with suppress(RefusedError):
@@ -356,11 +362,26 @@ def bring_to_result(world, choose, election):
         count_papers(world, choose, election)
         if not (election.meeting and election.is_sealed):  # the desk opens that by itself
             world.settle()
+    if election.stage == "closed" and election.has_too_few_to_open:
+        _annul_unopened(world, election)
+        return
     if election.stage == "closed":
         _open_and_publish(world, election)
     outcomes = " or ".join(sorted(election.outcomes()))
     world.log(f"{election} should be {outcomes}, by {election.count()}")
     perhaps_review(world, choose, election)
+
+
+def _annul_unopened(world, election):
+    world.log(f"{election} has too few ballots to be opened")
+    if not election.meeting:
+        wait_until(lambda: world.sealed_stage(election) == "OPENING", "its ballots are listed")
+        with suppress(RefusedError):  # the desk has no button for it
+            world.officer.open_ballots(election)
+        assert world.sealed_stage(election) == "OPENING", f"{election} was opened"
+    CommandLine(world).annul(election)
+    world.club.annul(election)
+    world.settle()
 
 
 def _open_and_publish(world, election):

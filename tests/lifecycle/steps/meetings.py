@@ -175,12 +175,9 @@ def _draft_vote(world, choose, meeting):
         weighted = not weighted
     kind = choose.pick("kind", ["plain", "secret"])
     ends = world.now + timedelta(days=1)
-    vote = draft(
+    return draft(
         world, choose, kind, groups=meeting.groups, weighted=weighted, ends=ends, meeting=meeting
     )
-    if not has_weights:
-        vote.counts_every_ballot = False
-    return vote
 
 
 def amend_motion(world, choose):

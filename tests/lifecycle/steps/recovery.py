@@ -212,7 +212,7 @@ def _hold_again(world, choose, first):
         rule=first.rule,
         groups=first.groups,
         weighted=first.weighted,
-        counts_every_ballot=first.counts_every_ballot,
+        counts_every_ballot=first.opens_rare_weights,
         ends=first.ends,
         has_electorate=first.has_electorate,
         officers_see_voters=first.officers_see_voters,

@@ -98,7 +98,7 @@ class SecretVote(SealedElection):
         self.on_meeting("meeting-open", vote=name, **hashes, **more)
         return entitled
 
-    def define(self) -> None:
+    def define(self, *, count_every_ballot=False) -> None:
         """Open the vote, and let the chair sign the definition."""
         entitled = self.open_vote("boat")
         log = self.signed.log
@@ -110,7 +110,7 @@ class SecretVote(SealedElection):
             plain_definition,
             entitled,
             facts,
-            count_every_ballot=self.draft.count_every_ballot,
+            count_every_ballot=count_every_ballot or self.draft.count_every_ballot,
         )
         self.definition = sign_as_chair(unsigned, self.chair)
 

@@ -73,6 +73,7 @@ def test_meetings_vote_that_would_have_no_result_is_not_closed(ballots, sealed, 
         name="agm", state=VoteState.OPEN, ballots=ballots, paper_marks=0, sealed=sealed
     )
     client.get_sealed_election.return_value.definition.small = "withhold"
+    client.get_sealed_election.return_value.definition.min_cast = 3
     assert refusal_code(manage.close, client, "agm") == code
     client.close_election.assert_not_called()
 

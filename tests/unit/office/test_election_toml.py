@@ -421,7 +421,7 @@ HELD = {
 def test_a_key_holder_has_its_own_defaults_and_is_written_back(more):
     written = parse_election_table(HELD | more)
     assert (written.sealed.wait_last, written.sealed.complaints) == (0, 0)
-    assert written.sealed.min_class == more.get("min_class", 3)
+    assert written.sealed.min_class == more.get("min_class", 0)  # 0 follows the weights
     again = format_election_file(written.name, written.definition, written.sealed)
     assert parse_election_table(tomllib.loads(again)) == written
 

@@ -23,6 +23,7 @@ from quorate_client import (
     NotDone,
     PutRollBatchOutcome,
     Results,
+    SealedTerms,
     Unknown,
     Unsupported,
 )
@@ -690,7 +691,9 @@ def test_a_rule_that_the_election_cannot_have_is_refused_and_not_dropped(
 
 @pytest.mark.long
 @pytest.mark.parametrize("weighting", ["weighted", "q0.weighted"])
-def test_a_weighted_secret_ballot_needs_the_choice_about_rare_weights(desk, tmp_path, weighting):
+def test_only_weighted_ballots_with_trustees_need_a_choice_on_rare_weights(
+    desk, tmp_path, weighting
+):
     def save(fields):
         answer = desk.post("/draft/write", data=fields, follow_redirects=False)
         assert answer.status_code == 303
@@ -699,15 +702,20 @@ def test_a_weighted_secret_ballot_needs_the_choice_about_rare_weights(desk, tmp_
 
     filled = {**election_form.fields_of("lunch", LUNCH, "UTC"), "do": "save", "sealed": "officer"}
     filled |= {"turnout": "", weighting: "yes"}
+    held, _ = election_form.read_form(
+        {name: [value] if isinstance(value, str) else value for name, value in filled.items()}
+    )
+    assert held.sealed == SealedTerms.held_by_officer()
+    filled |= {"sealed": "yes", "trustees": "Ada\nBea"}
     refused = desk.post("/draft/write", data=filled)
     assert 'id="flaw-small"' in refused.text
     assert not re.search('name="small"[^>]* checked', refused.text)
     assert save(filled | {"small": "accept"}) == ("accept", 1)
     form = desk.get("/sealed/edit?file=Lunch.toml").text
     assert re.search('name="small" value="accept"[^>]* checked', form)
-    again = {**shown(form), "do": "save", "sealed": "officer", "small": "accept", weighting: "yes"}
-    assert save(again | {weighting: ""}) == ("withhold", 3)
-    assert save(again | {"small": "withhold"}) == ("withhold", 3)
+    again = {**shown(form), "do": "save", "sealed": "yes", "small": "accept", weighting: "yes"}
+    assert save(again | {weighting: ""}) == ("withhold", 20)
+    assert save(again | {"small": "withhold"}) == ("withhold", 20)
 
 
 @pytest.mark.long

@@ -44,6 +44,7 @@ from quorate_office.i18n import (
 )
 from quorate_office.i18n.regions import regional_locale
 from quorate_office.i18n.shares_word import VARIANTS
+from quorate_record.anonymity import fewest_to_open
 from quorate_record.formats.definition import format_fingerprint
 from quorate_web.server.i18n import End, Text
 from quorate_web.server.i18n.errors import error_text, warning_texts
@@ -236,6 +237,7 @@ def _filters(localizer: Localizer, hidden: Sequence[Path]) -> dict[str, Any]:
         "until": lru_cache(MAX_CACHED_TEXTS)(localizer.format_end),
         "ended": partial(localizer.format_timestamp, edge=Edge.ENDED),
         "number": localizer.format_number,
+        "fewest_to_open": fewest_to_open,
         "part_of": partial(percentage, gettext=gettext),
         "share": localizer.format_weight,
         "typed_share": localizer.format_typed_weight,

@@ -56,7 +56,7 @@ export async function secretVotes({ member, fingerprint, servers, liveServer, te
       const notices = [
         !(member.fingerprint || fingerprint) && make("p", { class: "note" }, texts.compare, " ", grouped(vote.fingerprint)),
         !isForAll && weightNotice(definition, weight),
-        riskNotice(definition, cards.map((card) => weights.get(card || member.number))),
+        riskNotice(definition),
       ];
       const codeField = !member.code && document.getElementById("code-field").content.cloneNode(true);
       const parts = [...notices, fieldsets(definition, orders, isForAll ? "all-" : `b${cards[0]}-`, texts.yourAnswer), codeField];

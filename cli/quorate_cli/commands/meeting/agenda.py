@@ -148,7 +148,8 @@ RareWeightsOption = Annotated[
     bool | None,
     typer.Option(
         "--count-every-ballot/--keep-rare-weights-secret",
-        help="In a weighted secret vote: open the ballots of a rare weight, or withhold them.",
+        help="In a weighted secret vote: open the ballots of a rare weight, or withhold them. "
+        "Without tellers, every ballot counts by default.",
     ),
 ]
 YesAnswerOption = Annotated[
@@ -257,14 +258,15 @@ def add(  # noqa: PLR0913 - a vote has that many properties
                 "this vote counts by heads, while others of this meeting count by weight; choose "
                 "with --weighted or --one-vote-each, which `quorate meeting reword` takes too"
             )
-        draft = _with_rare_weights(meeting, draft, count_every_ballot=count_every_ballot)
+        draft = _with_rare_weights(client, meeting, draft, count_every_ballot=count_every_ballot)
         with interrupt_hint(["meeting", "show", name, *settings.flags()]):
             result = _store(client, meeting, draft, position, amends, action_id(request_id_hex))
         _report(settings, client, name, result, "added")
         _warn_of_new_numbers(client, meeting)
         warn_of_untold_changes(client, codes, name)
         _warn_of_lost_proxies(client, codes, meeting, draft)
-        _advise_on_weights(settings, meeting, draft, result, is_default=count_every_ballot is None)
+        is_default = count_every_ballot is None and _must_choose(client, meeting, draft)
+        _advise_on_weights(settings, meeting, result, is_default=is_default)
 
 
 def _motion_before_place(meeting: Meeting, typed: str) -> str:
@@ -358,7 +360,9 @@ def reword(  # noqa: PLR0913 - a vote has that many properties
         # A vote that was secret and weighted before keeps its choice about rare weights.
         had_choice = weighting.sorts_by_weight(meeting, vote.draft)
         if count_every_ballot is not None or not had_choice:
-            draft = _with_rare_weights(meeting, draft, count_every_ballot=count_every_ballot)
+            draft = _with_rare_weights(
+                client, meeting, draft, count_every_ballot=count_every_ballot
+            )
 
         folder = officer_folder(codes)
         meaning = MeaningQuestion(same_meaning=same_meaning)
@@ -377,8 +381,9 @@ def reword(  # noqa: PLR0913 - a vote has that many properties
         _warn_of_new_numbers(client, meeting)
         warn_of_untold_changes(client, codes, name)
         _warn_of_lost_proxies(client, codes, meeting, draft)
-        is_default = count_every_ballot is None and not had_choice
-        _advise_on_weights(settings, meeting, draft, result, is_default=is_default)
+        is_unchosen = count_every_ballot is None and not had_choice
+        is_default = is_unchosen and _must_choose(client, meeting, draft)
+        _advise_on_weights(settings, meeting, result, is_default=is_default)
 
 
 def _with_changed_question(vote: MeetingVote, changes: dict[str, object]) -> VoteDraft:
@@ -472,18 +477,26 @@ def _with_roll_call(draft: VoteDraft, *, roll_call: bool | None) -> VoteDraft:
     return draft
 
 
+def _must_choose(client: Client, meeting: Meeting, draft: VoteDraft) -> bool:
+    """Return whether a vote withholds rare weights only because its draft does not say."""
+    if draft.rare_weights_choice is not None or not weighting.sorts_by_weight(meeting, draft):
+        return False
+    return weighting.asks_about_rare_weights(meeting, client.get_roll_head().data_format)
+
+
 def _with_rare_weights(
-    meeting: Meeting, draft: VoteDraft, *, count_every_ballot: bool | None
+    client: Client, meeting: Meeting, draft: VoteDraft, *, count_every_ballot: bool | None
 ) -> VoteDraft:
-    """Apply the choice for a weighted secret vote. Without one, ask if there is a terminal."""
+    """Apply the choice for a weighted secret vote. If one is needed, ask in a terminal."""
     if count_every_ballot is not None:
-        return replace(draft, count_every_ballot=count_every_ballot and draft.secret)
-    if draft.count_every_ballot or not weighting.sorts_by_weight(meeting, draft):
-        return draft
-    if not prompts.in_terminal():
+        data_format = client.get_roll_head().data_format
+        return weighting.with_rare_weights(
+            draft, data_format, count_every_ballot=count_every_ballot
+        )
+    if not prompts.in_terminal() or not _must_choose(client, meeting, draft):
         return draft
     console.print_note(
-        "1  Count every ballot. If nobody else of a member's weight votes, their vote can be read.",
+        "1  Count every ballot. Whoever recounts can read the votes of rare weights.",
         "2  Keep rare weights secret. Their ballots are withheld, and there may be no decision.",
         "3  Vote by heads. Everybody has one vote, so no weight can reveal it.",
     )
@@ -504,10 +517,9 @@ def _warn_of_lost_proxies(
 
 
 def _advise_on_weights(
-    settings: Settings, meeting: Meeting, draft: VoteDraft, result: VoteResult, *, is_default: bool
+    settings: Settings, meeting: Meeting, result: VoteResult, *, is_default: bool
 ) -> None:
     """Offer a vote by heads where weights would reveal votes, or else explain the default."""
-    withholds = weighting.sorts_by_weight(meeting, draft) and not draft.count_every_ballot
     risk = weighting.secrecy_risk(result.warnings)
     if weighting.is_about_quorum(risk):  # the vote is by heads already
         return
@@ -515,7 +527,7 @@ def _advise_on_weights(
         words = ["reword", meeting.name, result.name, "--one-vote-each", *settings.flags()]
         command = console.command_line("quorate", "meeting", *words)
         console.print_note(f"To vote by heads: {command}")
-    elif withholds and is_default and not prompts.in_terminal():
+    elif is_default and not prompts.in_terminal():
         console.warn(f"{weighting.WITHHOLDS}; --count-every-ballot counts them")
 
 

@@ -324,7 +324,7 @@ def repeat(  # noqa: PLR0913 - one argument per option
         bool,
         typer.Option(
             "--count-every-ballot",
-            help="In a secret vote, also count rare weights, whose votes can then be read.",
+            help="In a secret vote, also count rare weights, whose votes a recount shows.",
         ),
     ] = False,
 ) -> None:

@@ -21,7 +21,7 @@ from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_proto.signing.ed25519 import MAX_OFFICER_SIGNATURE_BYTES
 from quorate_proto.signing.electorate import READ_TOKEN_BYTES
-from quorate_proto.signing.encoding import FieldReader, MemberError, from_json
+from quorate_proto.signing.encoding import FieldReader, MemberError, from_json, to_json
 from quorate_record.action_types import (
     ACTION_TYPES,
     Announce,
@@ -47,6 +47,7 @@ from quorate_replication.state import limits
 from quorate_replication.state.access import Access
 from quorate_replication.state.audit_log import SHARED, UNPUBLISHED
 from quorate_replication.state.ballot_box.contest import ContestBox, parse_definition
+from quorate_replication.state.ballot_box.sealed import parse_sealed_definition
 from quorate_replication.state.commands import (
     clock_back,
     corrections,
@@ -175,10 +176,20 @@ def _format_of_document(state: StateStore, act: pb.Act) -> DataFormat:
         case PutVote(draft=digest) if digest:
             return _format_of_vote(VoteDraft.read(act.attachment))
         case SealedAction() if act.what == "announce":
-            definition = FieldReader(from_json(act.attachment)).mapping("definition")
-            return data_format_of(FieldReader(definition).integer("version"))
+            return _format_of_announcement(state, act.attachment)
         case _:
             return DataFormat.V4
+
+
+def _format_of_announcement(state: StateStore, attachment: bytes) -> DataFormat:
+    definition = FieldReader(from_json(attachment)).mapping("definition")
+    with suppress(ValueError):  # a definition that cannot be read may still state its version
+        terms = parse_sealed_definition(to_json(definition))
+        if meeting_and_vote := state.meetings.find_vote(terms.title):
+            _, vote = meeting_and_vote
+            if sealed.counts_by_default(terms, VoteDraft.read(vote.draft)):
+                return DataFormat.V10
+    return data_format_of(FieldReader(definition).integer("version"))
 
 
 def _format_of_terms(terms: MeetingTerms) -> DataFormat:
@@ -190,6 +201,8 @@ def _format_of_terms(terms: MeetingTerms) -> DataFormat:
 def _format_of_vote(draft: VoteDraft) -> DataFormat:
     if not draft.questions:  # an item of the agenda without a vote
         return DataFormat.V7
+    if draft.withhold_rare_weights:
+        return DataFormat.V10
     if needs_format_9(draft.questions):
         return DataFormat.V9
     if needs_format_8(draft.questions):

@@ -263,6 +263,13 @@ def _why_electorate_is_unfit(state: StateStore, terms: Definition) -> str:
     return ""
 
 
+def counts_by_default(terms: Definition, draft: VoteDraft) -> bool:
+    """Return whether a chair counts rare weights that the draft is silent on (data format 10)."""
+    if draft.rare_weights_choice is not None or not terms.key_holder:
+        return False
+    return terms.small == "accept" and len(terms.classes) > 1
+
+
 def _check_meeting_vote(state: StateStore, terms: Definition, entitled: EntitledSet) -> Outcome:
     """Check that a definition is the vote that was opened, on the roll as it is now."""
     outcome = meetings.check_announcement(state, terms.title, entitled.digest, terms.questions)
@@ -281,7 +288,8 @@ def _check_meeting_vote(state: StateStore, terms: Definition, entitled: Entitled
     # The definition must say what the draft says. `small` is whether a weight class with very few
     # ballots is decrypted or stays sealed.
     drafted = draft.definition(meeting.terms, 0)
-    if terms.small != small_in_meeting(drafted, count_every_ballot=draft.count_every_ballot):
+    counts_every_ballot = draft.count_every_ballot or counts_by_default(terms, draft)
+    if terms.small != small_in_meeting(drafted, count_every_ballot=counts_every_ballot):
         return Outcome.DRAFT_CHANGED
     if not _has_rules_of(terms, drafted, entitled) or not _has_settings_of(terms, drafted, meeting):
         return Outcome.DRAFT_CHANGED

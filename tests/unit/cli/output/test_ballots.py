@@ -26,7 +26,17 @@ def test_introduction_says_that_weight_counts_only_for_weighted_questions(weight
 
 
 @pytest.mark.parametrize("small", ["accept", "withhold"])
-def test_a_voter_is_told_if_a_lone_ballot_would_be_opened(small):
+def test_voter_is_told_what_unequal_shares_give_away(small):
     definition = replace(Definition.read(trust.member("definition.json")), small=small, min_cast=3)
-    text = " ".join(introduction(definition, 3, Path("board.ballot")))
-    assert ("your vote can be read from the record" in text) == (small == "accept")
+    told = "Votes count by shares. The totals can give your vote away, and whoever recounts may"
+    assert told in " ".join(introduction(definition, 3, Path("board.ballot")))
+    equal = replace(definition, classes=definition.classes[:1])
+    assert told not in " ".join(introduction(equal, 1, Path("board.ballot")))
+
+
+def test_voter_is_told_who_could_find_out_a_vote_with_a_key_holder():
+    definition = Definition.read(trust.member("definition.json"))
+    held = replace(definition, key_holder="officer", small="accept", min_cast=3)
+    text = " ".join(introduction(held, 3, Path("board.ballot")))
+    assert "an officer or whoever runs the servers could find out your vote." in text
+    assert "If fewer than 3 ballots are cast, none is opened" in text

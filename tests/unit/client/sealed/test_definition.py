@@ -190,6 +190,76 @@ def test_election_with_an_electorate_has_latecomers_and_no_reissues():
     assert [question.weighted for question in definition.questions] == [False]
 
 
+SHARES = {("members", 110): 1, ("members", 120): 1, ("members", 130): 1}
+EQUAL = {("members", 5): 3}
+BY_SHARES = replace(BOARD, weighted=True)
+BY_HEADS = replace(BOARD, questions=(replace(CHAIR, weighted=False),))
+WEIGHTED_QUORUM = replace(
+    BOARD, questions=(replace(CHAIR, weighted=False, quorum=Quorum(Threshold(1, 2), "weight")),)
+)
+
+
+def held(voters, asked=BY_SHARES, data_format=10, **stated):
+    """Return the definition of an election whose key the officer holds."""
+    terms = replace(SealedTerms.held_by_officer(), **stated)
+    facts = ClusterFacts(b"c" * 16, b"a" * 32, NODES, [], HOUR_US, data_format=data_format)
+    written = WrittenElection("Board", asked, terms)
+    return build_definition(written, ID, {"Ada": TRUSTEES["Ada"]}, facts.with_voters(voters))
+
+
+@pytest.mark.parametrize(
+    ("voters", "asked", "stated", "settled"),
+    [
+        (SHARES, BY_SHARES, {}, ("accept", 1)),
+        (SHARES, WEIGHTED_QUORUM, {}, ("accept", 1)),
+        (SHARES, BY_SHARES, {"small": "accept"}, ("accept", 1)),
+        (SHARES, BY_SHARES, {"small": "withhold", "min_class": 1}, ("withhold", 1)),
+        (SHARES, BY_HEADS, {}, ("withhold", 3)),
+        (EQUAL, BY_SHARES, {}, ("withhold", 3)),
+    ],
+)
+def test_key_holder_counts_every_ballot_of_unequal_weights_by_default(
+    voters, asked, stated, settled
+):
+    definition = held(voters, asked, **stated)
+    assert (definition.small, definition.min_class) == settled
+
+
+@pytest.mark.parametrize(
+    ("voters", "options", "code"),
+    [
+        (SHARES, {"data_format": 9}, "rare-weights"),
+        (SHARES, {"small": "withhold"}, "rare-weights-limited"),
+        (SHARES, {"min_class": 3}, "rare-weights-limited"),
+        (SHARES, {"min_cast": 5}, "rare-weights-limited"),
+        ({("members", 110): 1, ("members", 120): 1}, {}, "too-few-to-count"),
+    ],
+)
+def test_key_holders_election_is_refused_where_not_every_ballot_may_count(voters, options, code):
+    with pytest.raises(LocalError) as raised:
+        held(voters, **options)
+    assert raised.value.args[0].code == code
+
+
+def test_trustees_keep_their_limits_for_rare_weights():
+    facts = ClusterFacts(b"c" * 16, b"a" * 32, NODES, [], HOUR_US, data_format=10)
+    written = WrittenElection("Board", BY_SHARES, SealedTerms(NAMES))
+    with pytest.raises(LocalError, match="fewer than 20 voters"):
+        build_definition(written, ID, TRUSTEES, facts.with_voters(SHARES))
+
+
+def test_only_a_chair_at_format_10_counts_rare_weights_by_default():
+    entitled = EntitledSet(ID, 1, (1, 2, 3, 4), (), (), Presence(), {4: 9})
+    ada = TRUSTEES["Ada"]
+    chairs = replace(CHARTER, chair=ada.signing_key, trustees=(ada,))
+    tellers = replace(CHARTER, trustees=(ada,))
+    facts = VoteFacts(Head.of([]), HOUR_US, data_format=10)
+    assert build_secret_vote(chairs, "fee", BY_SHARES, entitled, facts).small == "accept"
+    for charter, older in ((tellers, facts), (chairs, replace(facts, data_format=9))):
+        with pytest.raises(LocalError, match="would reveal their votes"):
+            build_secret_vote(charter, "fee", BY_SHARES, entitled, older)
+
+
 def test_secret_vote_too_large_for_an_action_is_refused(monkeypatch):
     monkeypatch.setattr(definition_module, "MAX_VOTE_BYTES", 100)
     entitled = EntitledSet(ID, 1, (1, 2, 3), (), (), Presence())

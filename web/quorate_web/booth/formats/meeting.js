@@ -14,7 +14,7 @@ import { data, fieldError, integer, list, object, oneOf } from "./schema.js";
 import { electionHash } from "./signed_messages.js";
 
 const MAX_TELLERS = 3;
-const MIN_BALLOTS = 3;
+export const MIN_BALLOTS = 3;
 const positive = integer(1);
 const headcount = list(integer(), 2, 2);
 

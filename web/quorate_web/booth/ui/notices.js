@@ -2,7 +2,7 @@
 /** The notices around a ballot: its weight, who could read the vote, what to compare, and help. */
 
 import { formatWeight } from "../formats/definition.js";
-import { needsWeights } from "../formats/questions.js";
+import { MIN_BALLOTS } from "../formats/meeting.js";
 import { fold, hint, paragraph } from "./components.js";
 import { grouped, make, verbatim } from "./dom.js";
 import { _, currentLanguage, live, localized, onLanguageChange, withName } from "./i18n.js";
@@ -11,7 +11,6 @@ import { _, currentLanguage, live, localized, onLanguageChange, withName } from 
 /** @typedef {import("../api/login.js").Voter} Voter */
 
 const MAX_HEADING_CHARS = 120;
-const FEW_HOLDERS = 10;
 
 /** Return what an election is called. A meeting's vote has only a short name, so its question stands in. @param {Definition} definition */
 export function headingOf({ meeting, questions, title }) {
@@ -74,13 +73,6 @@ export function ballotHelp() {
 /** Return whom to tell about a mark for paper that is wrong. */
 export const paperHelp = () => (help.contact ? paragraph("paper.wrong-contact", { contact: help.contact }) : paragraph("paper.wrong"));
 
-/** Return whether at most two voters have a weight, or a small minority. @param {Definition} definition @param {number} weight */
-function isRare({ classes }, weight) {
-  const holders = classes.find((each) => each.weight === weight)?.holders ?? 1;
-  const others = classes.reduce((sum, each) => sum + each.holders, -holders);
-  return holders === 1 || (others > 0 && holders === 2) || (holders < FEW_HOLDERS && holders <= others);
-}
-
 /** Return who holds the keys, and how many of them could read a vote. @param {Definition} definition */
 const keyHolders = ({ meeting, trustees }) => ({
   names: trustees.map(({ name }) => name).join(", "),
@@ -88,16 +80,17 @@ const keyHolders = ({ meeting, trustees }) => ({
 });
 
 /**
- * Return the greatest risk to this voter's secrecy, in one sentence. A rare weight comes first: it
- * exposes a vote to every reader of the result.
+ * Return who could find out a vote, and what unequal shares can give away.
  *
  * @param {Definition} definition
- * @param {number[]} weights of the ballots that the voter casts
  */
-export function riskNotice(definition, weights) {
-  let key = definition.key_holder ? "risk.officer" : definition.trustees.length === 1 ? "risk.trustee" : "risk.trustees";
-  if (weights.some((weight) => isRare(definition, weight))) key = definition.weight_unit ? "risk.share" : "risk.weight";
-  return make("p", { class: "risk" }, localized(key, keyHolders(definition)));
+export function riskNotice(definition) {
+  const { classes, key_holder, questions, trustees } = definition;
+  const withTrustees = trustees.length === 1 ? "risk.trustee" : "risk.trustees";
+  const holders = localized(key_holder ? "risk.officer" : withTrustees, keyHolders(definition));
+  if (classes.length === 1) return make("p", { class: "risk" }, holders);
+  const countsByWeight = questions.some((question) => question.weighted !== false);
+  return make("p", { class: "risk" }, holders, " ", localized(countsByWeight ? "risk.shares" : "risk.quorum"));
 }
 
 /**
@@ -107,20 +100,21 @@ export function riskNotice(definition, weights) {
  * @param {Node[]} more
  */
 export function caveats(definition, ...more) {
-  const { classes, key_holder, min_cast, questions, small, trustees, wait_board, wait_last } = definition;
-  const opensAll = classes.length > 1 ? small === "accept" || min_cast === 1 : small === "accept" && needsWeights(questions);
+  const { classes, key_holder, min_cast, small, trustees, wait_board, wait_last } = definition;
+  const withholds = small === "withhold";
+  // A key holder who counts every ballot still opens none of a very few.
+  const least = withholds ? min_cast : Math.min(min_cast, MIN_BALLOTS);
+  const hasLimit = least > 1 && (withholds || Boolean(key_holder));
   const keys = [
-    trustees.length > 1 ? "about.trustees" : key_holder ? "about.officer" : "about.trustee",
+    !key_holder && (trustees.length > 1 ? "about.trustees" : "about.trustee"),
     "about.server",
     definition.officers_see_voters && "about.who-voted",
     definition.paper && "about.paper",
-    classes.length > 1 && "about.published",
-    opensAll && "about.readable",
-    small === "withhold" && min_cast > 1 && (classes.length > 1 ? "about.withheld" : "about.withheld-all"),
+    hasLimit && (withholds && classes.length > 1 ? "about.withheld" : "about.withheld-all"),
     !key_holder && !wait_board && !wait_last && "about.at-once",
     definition.close_by_hand && !definition.meeting && "about.early",
   ];
-  const items = keys.map((key) => key && make("li", {}, localized(key, { ...keyHolders(definition), least: min_cast })));
+  const items = keys.map((key) => key && make("li", {}, localized(key, { ...keyHolders(definition), least })));
   return Object.assign(fold("about.title", make("ul", {}, items, signInNotice()), more), { className: "caveats" });
 }
 

@@ -73,7 +73,7 @@ export function showBallot(visit, orders) {
     deadline.notice(form),
     wayOnIfAnnulled(definition, deadline),
     weightNotice(definition, weight),
-    riskNotice(definition, [weight]),
+    riskNotice(definition),
     caveats(definition, comparison(definition, voter, setFingerprint()), backupOptions("fill.begun", visit)),
     deadline.officersNotices(),
     annulledNotes(),

@@ -40,6 +40,7 @@ from quorate_office.sealed.election_files import announced_names, load_setup
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.office_pb2 import Draft
+from quorate_record.formats.definition import counts_every_ballot_by_default
 from quorate_web.desk.elections import voter_choice
 from quorate_web.desk.elections.attachments import long_statements, take_photos
 from quorate_web.desk.elections.ballot_preview import BallotPreview, preview_ballot
@@ -123,6 +124,8 @@ class ElectionFormPage(Page):
     """The size of each group. None for a chosen group that has no members yet."""
     voter_options: voter_choice.VoterOptions
     asks_weighting: bool
+    asks_key_holder: bool
+    """Whether a key holder too chooses what happens to rare weights."""
     has_lasting_codes: bool
     zones: Sequence[tuple[str, str]]
     labels: Mapping[str, Text]
@@ -412,12 +415,17 @@ async def _show_form(  # noqa: PLR0913 - the form, and what to point out in it
 ) -> Response:
     group_sizes = dict[str, int]()
     has_weights = False
+    asks_key_holder = False
     has_lasting_codes = False
     voter_options = voter_choice.VoterOptions()
     with suppress(QuorateError):  # an error page would lose what the officer has typed
         group_sizes = await count_groups(ctx)
         counts = await ctx.desk.members(lambda directory: directory.counts(group_sizes))
         has_weights = counts.is_weighted
+        roll_head = await ctx.client.get_roll_head()
+        asks_key_holder = not counts_every_ballot_by_default(
+            has_key_holder=True, data_format=roll_head.data_format
+        )
         has_lasting_codes = await uses_lasting_codes(ctx)
         voter_options = await ctx.desk.members(partial(voter_choice.read_options, filled=filled))
     form = Form(filled)
@@ -434,6 +442,7 @@ async def _show_form(  # noqa: PLR0913 - the form, and what to point out in it
         groups=group_sizes | {group: group_sizes.get(group) for group in chosen_groups},
         voter_options=voter_options,
         asks_weighting=has_weights or form.value("weighted") == "no",
+        asks_key_holder=asks_key_holder,
         has_lasting_codes=has_lasting_codes,
         zones=zone_options(form.value("zone"), ctx.language),
         labels=LABELS,

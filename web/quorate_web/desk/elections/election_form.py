@@ -36,6 +36,7 @@ from quorate_office.election_toml import (
 )
 from quorate_office.terms import USUAL_AUDIENCE, USUAL_CODES
 from quorate_record.formats.definition import OFFICER, SMALL_CLASS_POLICIES
+from quorate_record.formats.meeting_vote import MIN_BALLOTS
 from quorate_web.desk.elections.question_form import (
     SEATS_MEANT,
     details_in,
@@ -81,6 +82,8 @@ FLAGS = (
 )
 WAITS = ("wait_board", "wait_last", "complaints")
 SEALED_NUMBERS = ("opening_days", "min_class")
+ASKS_KEY_HOLDER = "asks_key_holder"
+"""A hidden field: the cluster's data format has no members' copy, so a key holder chooses too."""
 HELD_MIN_CLASS = "held_min_class"
 """The field for `min_class` if the officer holds the key, where it has another default."""
 HELD_COMPLAINTS = "held_complaints"
@@ -264,7 +267,7 @@ def _sealed_fields(terms: SealedTerms, definition: Definition) -> FormFields:
     """Return the fields for the terms of a secret ballot."""
     fields = dict[str, list[str]]()
     if terms.key_holder:
-        is_usual = terms.min_class == SealedTerms.held_by_officer().min_class
+        is_usual = terms.min_class in {SealedTerms.held_by_officer().min_class, MIN_BALLOTS}
         fields["sealed"] = [OFFICER]
         fields[HELD_MIN_CLASS] = ["" if is_usual else str(terms.min_class)]
         complaints = timedelta(seconds=terms.complaints)
@@ -279,7 +282,7 @@ def _sealed_fields(terms: SealedTerms, definition: Definition) -> FormFields:
             fields[term] = [format_duration(timedelta(seconds=getattr(terms, term)))]
     if definition.uses_weights:
         fields["small"] = [terms.small]
-        if terms.small == "accept":  # `read_form` then sets `min_class` to 1: do not keep that
+        if terms.small == "accept":  # `min_class` is then 1 without a field: do not keep that
             fields["min_class"] = [""]
             fields[HELD_MIN_CLASS] = [""]
     return fields
@@ -362,6 +365,8 @@ def read_form(filled: FormFields) -> tuple[WrittenElection, Table]:
     uses_weights = any(part.definition.uses_weights for part in election.parts or [election])
     if election.sealed is None or not uses_weights:
         return election, table
+    if election.sealed.key_holder and not form.is_set(ASKS_KEY_HOLDER):
+        return election, table  # every ballot counts
     table["small"] = read_rare_weights(filled)
     if table["small"] == "accept":
         table["min_class"] = 1

@@ -42,6 +42,7 @@ from quorate_office.relay.officer import Progress
 from quorate_office.roll.directory import Member
 from quorate_office.roll.shares.units import weight_unit
 from quorate_office.sealed.election_key import ElectionKey
+from quorate_office.sealed.key_holder import refusal_to_open
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import Decision
 from quorate_web.desk.elections.code_count import CodeCountCard, code_count_card
@@ -56,6 +57,7 @@ from quorate_web.desk.elections.turnout_chart import TurnoutChart, turnout_chart
 from quorate_web.desk.fields import FieldError, format_timestamp
 from quorate_web.desk.hosting.before_opening import Card, check_before_opening
 from quorate_web.desk.mail.mail_state import site_for, untold_annulment, untold_removal
+from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.desk.sign_in.offer import PublicLink, Waiting, count_attempts, public_link
 from quorate_web.server.form import FormFields
@@ -164,6 +166,8 @@ class ElectionPage(Page):
     has_mail_account: bool
     trustee_page_hash: Callable[[], str]
     is_stuck: bool
+    too_few_ballots: Text | None
+    """Why the key holder opens nothing, so that the election can only be annulled."""
 
     untold: Sequence[Untold]
     """The invited members who do not know that it is annulled, or one of its parts."""
@@ -217,6 +221,14 @@ async def show_error(
     """
     name = ctx.form.value("name") or ctx.query("name")
     return await _show(ctx, name, error, is_stuck=is_stuck)
+
+
+def _too_few_ballots(status: ElectionStatus) -> Text | None:
+    sealed = status.sealed
+    if sealed is None or status.parts or not sealed.response.waits_for:
+        return None
+    refusal = refusal_to_open(sealed.definition, sealed.response.voted)
+    return None if refusal is None else describe_error(refusal)
 
 
 async def _show(
@@ -276,6 +288,7 @@ async def _show(
         has_mail_account=ctx.desk.organisation.mail.is_set_up,
         trustee_page_hash=trustee_page_hash,
         is_stuck=is_stuck,
+        too_few_ballots=_too_few_ballots(status),
         untold=await _untold_annulments(ctx, status, election_set),
         outcomes=sections(publication, ctx.gettext) if publication else [],
         remarks=remarks_for(ctx, publication) if publication else [],

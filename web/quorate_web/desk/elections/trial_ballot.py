@@ -6,7 +6,7 @@ nothing is cast.
 
 import asyncio
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
 from typing import NamedTuple
@@ -16,6 +16,8 @@ from starlette.responses import Response
 
 from quorate_client import NotFound
 from quorate_counting.definition import Definition
+from quorate_counting.publishing.secrecy_notices import key_holder_notice, shares_notice
+from quorate_counting.publishing.sentences import Translate
 from quorate_office.election_sets import find_whole
 from quorate_office.election_toml import write_attachments
 from quorate_office.elections.drafting import definition_of
@@ -52,6 +54,7 @@ class _Ballot(NamedTuple):
     definition: Definition
     desk_url: str
     is_sealed: bool
+    has_key_holder: bool = False
 
 
 @dataclass(frozen=True)
@@ -77,6 +80,8 @@ class TrialBallotPage(Page):
     has_rare_weight: bool
     """Whether any member's ballot warns of their weight."""
     is_sealed: bool
+    secrecy_notices: Sequence[Callable[[Translate], str]]
+    """What the booth says on a secret ballot, for the page to word in the voters' language."""
     preview: str
     """The address of the desk page to go back to. It also marks the ballot as a preview."""
     voted: bool = False
@@ -140,7 +145,7 @@ async def _choice_of_ballots(ctx: DeskContext, name: str) -> SetBallotsPage | No
 async def review(ctx: DeskContext) -> Response:
     """Show the answers for review, or the ballot again with its errors."""
     name = ctx.form.value("election")
-    definition, desk_url, _ = await _find_ballot(ctx, name)
+    definition, desk_url, _, _ = await _find_ballot(ctx, name)
     answers, errors = read_ballot(definition.questions, ctx.filled)
     if errors:
         return await _show_ballot(ctx, name, errors)
@@ -161,7 +166,10 @@ async def cast(ctx: DeskContext) -> Response:
 
 
 async def _show_ballot(ctx: DeskContext, name: str, errors: Sequence[AnswerError] = ()) -> Response:
-    definition, desk_url, is_sealed = await _find_ballot(ctx, name)
+    ballot = await _find_ballot(ctx, name)
+    definition = ballot.definition
+    holders_by_weight = await _count_holders(ctx, definition)
+    voters = holders_by_weight.total()
     election = Election(name=name)
     election.end_time.FromMicroseconds(definition.ends_us)
     page = TrialBallotPage(
@@ -171,23 +179,37 @@ async def _show_ballot(ctx: DeskContext, name: str, errors: Sequence[AnswerError
         statements=await long_statements(ctx, definition),
         filled=ctx.filled,
         errors=errors,
-        has_rare_weight=await _has_rare_weight(ctx, definition),
-        is_sealed=is_sealed,
-        preview=desk_url,
+        has_rare_weight=any(
+            is_rare_weight(holders, voters) for holders in holders_by_weight.values()
+        ),
+        is_sealed=ballot.is_sealed,
+        secrecy_notices=_secrecy_notices(ballot, has_unequal_weights=len(holders_by_weight) > 1),
+        preview=ballot.desk_url,
     )
     return _render_as_for_voters(ctx, page, 422 if errors else 200)
 
 
-async def _has_rare_weight(ctx: DeskContext, definition: Definition) -> bool:
+def _secrecy_notices(
+    ballot: _Ballot, *, has_unequal_weights: bool
+) -> list[Callable[[Translate], str]]:
+    notices = list[Callable[[Translate], str]]()
+    if ballot.has_key_holder:
+        notices.append(key_holder_notice)
+    if ballot.is_sealed and has_unequal_weights:
+        notices.append(partial(shares_notice, counts_by_weight=ballot.definition.counts_by_weight))
+    return notices
+
+
+async def _count_holders(ctx: DeskContext, definition: Definition) -> Counter[int]:
+    """Return how many members have each weight, or nothing if the ballot uses no weights."""
     if not definition.uses_weights:
-        return False
+        return Counter()
     counts = await ctx.desk.members(lambda directory: directory.count_signed(unsigned_too=True))
     holders_by_weight = Counter[int]()
     for (group, weight), members in counts.items():
         if group in definition.groups:
             holders_by_weight[weight] += members
-    voters = holders_by_weight.total()
-    return any(is_rare_weight(holders, voters) for holders in holders_by_weight.values())
+    return holders_by_weight
 
 
 def _render_as_for_voters(ctx: DeskContext, page: Page, status: int = 200) -> Response:
@@ -206,7 +228,13 @@ async def _find_ballot(ctx: DeskContext, name: str) -> _Ballot:
         draft = await ctx.client.get_draft(name)
     except NotFound:
         details = await ctx.client.get_election_details(name)
-        return _Ballot(details.definition, f"/election?{query}", bool(details.election.sealed))
+        if not details.election.sealed:
+            return _Ballot(details.definition, f"/election?{query}", is_sealed=False)
+        sealed = await ctx.client.get_sealed_election(name, e=details.election.sealed)
+        has_key_holder = bool(sealed.definition.key_holder)
+        return _Ballot(
+            details.definition, f"/election?{query}", is_sealed=True, has_key_holder=has_key_holder
+        )
     return _Ballot(definition_of(draft), f"/draft?{query}", is_sealed=False)
 
 
@@ -216,11 +244,12 @@ async def _ballot_in_file(ctx: DeskContext, file: str, source: str) -> _Ballot:
     # No node has the attachments yet.
     await asyncio.to_thread(write_attachments, ctx.desk.folder, written.attachments)
     is_sealed = written.sealed is not None
+    has_key_holder = written.sealed is not None and bool(written.sealed.key_holder)
     if not written.is_set:
-        return _Ballot(written.definition, _file_url(file), is_sealed)
+        return _Ballot(written.definition, _file_url(file), is_sealed, has_key_holder)
     for number, part in enumerate(named_parts(written, ctx.desk.organisation.language), 1):
         if source == part_source(file, number):
-            return _Ballot(part.definition, _file_url(file), is_sealed)
+            return _Ballot(part.definition, _file_url(file), is_sealed, has_key_holder)
     raise NotFound(f"{file} has no such ballot")
 
 

@@ -87,6 +87,7 @@ class VotePage(MeetingFormPage):
     method_fields: Mapping[str, Iterable[str]]
     """The fields that apply to each counting method."""
     has_weights: bool
+    asks_about_rare_weights: bool
     rule: bool | None
     """Whether the meeting counts by weight; None if it has no rule."""
     totals_warning: Text | None
@@ -169,7 +170,8 @@ async def form(ctx: DeskContext) -> Response:
     if not is_unopened(vote):
         raise MeetingRefused(ActionOutcome.VOTE_OPENED)
     names = await read_names(ctx, meeting, vote.draft.excluded)
-    filled = _fields_of(meeting, vote, names.values())
+    asks = weighting.asks_about_rare_weights(meeting, await _data_format(ctx))
+    filled = _fields_of(meeting, vote, names.values(), asks_about_rare_weights=asks)
     if ctx.query("by") == "heads":
         filled = {**filled, "weighted": ["no"], "small": [""]}
     return await _show(ctx, meeting, filled)
@@ -198,7 +200,9 @@ def _default_position(meeting: Meeting) -> int:
     return 0
 
 
-def _fields_of(meeting: Meeting, vote: MeetingVote, excluded: Iterable[str]) -> FormFields:
+def _fields_of(
+    meeting: Meeting, vote: MeetingVote, excluded: Iterable[str], *, asks_about_rare_weights: bool
+) -> FormFields:
     """Return the form as a stored vote fills it in. `excluded` has the members' names."""
     draft = vote.draft
     usual_title = title_for(draft.questions[0].text) if draft.questions else ""
@@ -211,7 +215,8 @@ def _fields_of(meeting: Meeting, vote: MeetingVote, excluded: Iterable[str]) -> 
         "vote": vote.name,
         "weighted": WEIGHTED[weighting.weighting_of(draft)],
     }
-    if weighting.sorts_by_weight(meeting, draft):
+    is_chosen = draft.withhold_rare_weights or asks_about_rare_weights
+    if is_chosen and weighting.sorts_by_weight(meeting, draft):
         fields["small"] = "accept" if draft.count_every_ballot else "withhold"
     questions = [question_fields(question, {}) for question in draft.questions]
     filled = {name: [value] for name, value in fields.items()}
@@ -240,6 +245,7 @@ async def _show(
         usual_methods=USUAL_METHODS,
         method_fields=METHOD_FIELDS,
         has_weights=weighting.has_weights(meeting),
+        asks_about_rare_weights=weighting.asks_about_rare_weights(meeting, await _data_format(ctx)),
         rule=weighting.rule_of(meeting),
         totals_warning=error_text(warning) if warning else None,
         amendable=await _amendable(ctx, meeting),
@@ -272,7 +278,8 @@ async def save(ctx: DeskContext) -> Response:
             draft = _item_draft(submitted, old)
         else:
             draft = await _vote_draft(ctx, meeting, submitted, old)
-            draft = _with_weighting(ctx.form, meeting, draft, weighted=submitted.weighted)
+            draft = _with_weighting(meeting, draft, weighted=submitted.weighted)
+            draft = _with_rare_weights(ctx.form, meeting, draft, await _data_format(ctx))
         effects = await _check_meaning(ctx, meeting, draft, old, submitted)
         result = await _store(ctx, meeting, draft, old, submitted)
     except FormError as invalid:
@@ -431,19 +438,32 @@ async def _vote_draft(
     )
 
 
-def _with_weighting(
-    form: Form, meeting: Meeting, draft: VoteDraft, *, weighted: bool | None
-) -> VoteDraft:
-    """Return the draft with the officer's choices about weights. Raises FormError."""
+def _with_weighting(meeting: Meeting, draft: VoteDraft, *, weighted: bool | None) -> VoteDraft:
+    """Return the draft with the officer's choice of weighting. Raises FormError."""
     is_stated = draft.weighted or any(question.weighted is not None for question in draft.questions)
     if weighted is not None or not is_stated:
         is_undecided = weighted is None and weighting.rule_of(meeting) is None
         if is_undecided and weighting.has_weights(meeting):
             raise FormError(FieldError("weighted", lazy("Choose how the ballots count.")))
         draft = weighting.weigh(meeting, draft, weighted=weighted)
+    return draft
+
+
+def _with_rare_weights(
+    form: Form, meeting: Meeting, draft: VoteDraft, data_format: int
+) -> VoteDraft:
+    """Return the draft with the choice about rare weights, if it has one. Raises FormError."""
     if not weighting.sorts_by_weight(meeting, draft):
         return draft
-    return replace(draft, count_every_ballot=read_rare_weights(form.fields) == "accept")
+    if not form.is_set("small") and not weighting.asks_about_rare_weights(meeting, data_format):
+        return draft
+    counts_all = read_rare_weights(form.fields) == "accept"
+    return weighting.with_rare_weights(draft, data_format, count_every_ballot=counts_all)
+
+
+async def _data_format(ctx: DeskContext) -> int:
+    roll_head = await ctx.client.get_roll_head()
+    return roll_head.data_format
 
 
 @meeting_action("/meeting")

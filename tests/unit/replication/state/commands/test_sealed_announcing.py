@@ -177,6 +177,38 @@ def test_secret_vote_must_have_the_drafted_rule_for_few_ballots_and_the_charters
     )
 
 
+class ChairsVote(SecretVote):
+    """The chair's key is the only trustee's."""
+
+    def wait(self, at_us):
+        if self.charter.has_tellers:  # the terms are made, and not yet stored
+            chair = replace(self.charter.trustees[0], signing_key=self.charter.chair)
+            self.charter = replace(self.charter, trustees=(chair,))
+            self.terms = replace(self.terms, charter=self.charter.written)
+        return super().wait(at_us)
+
+
+def counting_every_ballot(vote):
+    """Open a vote, and return an announcement that counts every ballot, whatever its draft says."""
+    vote.define(count_every_ballot=True)
+    return announcement(vote)
+
+
+def test_chair_may_count_every_ballot_of_a_silent_draft_only_from_format_10():
+    vote = ChairsVote(weighted=True)
+    command = counting_every_ballot(vote)
+    assert rejection_of(vote, command, version=9) is Outcome.MALFORMED
+    vote.announce()
+
+
+@pytest.mark.parametrize(
+    ("kind", "options"), [(SecretVote, {}), (ChairsVote, {"withhold_rare_weights": True})]
+)
+def test_tellers_and_a_draft_that_withholds_do_not_count_every_ballot(kind, options):
+    vote = kind(weighted=True, **options)
+    assert rejection_of(vote, counting_every_ballot(vote)) is Outcome.DRAFT_CHANGED
+
+
 def test_secret_vote_is_rejected_if_the_limit_on_proxies_fell_since_its_opening():
     vote = OwnVote()
     vote.define()

@@ -90,9 +90,9 @@ TEXTS = {
     ),
     "with-weights": lazy(" with the weight %(weights)s"),
     "paper-spoilt-identifies": lazy(
-        "Fewer than %(least)s people voted on paper%(of)s, and a spoilt answer marks a paper in "
-        "the published ballots. Anybody who checks the count can read its other answers, and tell"
-        " whose they may be."
+        "Fewer than %(least)s people voted on paper%(of)s, and a spoilt answer marks a paper "
+        "among the opened ballots. Whoever recounts can read its other answers, and tell whose "
+        "they may be."
     ),
     "secrecy-refused": lazy(
         "Fewer than %(least)s voters have the weight %(weights)s, so this vote cannot open with "
@@ -100,16 +100,28 @@ TEXTS = {
         "ballot”, which can reveal their votes."
     ),
     "secrecy-refused-for-all": lazy(
-        "All weights differ, so this vote cannot open with “Keep rare weights secret”, and hides "
-        "nothing with “Count every ballot”. Vote by heads (“One vote each”)."
+        "All weights differ, so this vote cannot open with “Keep rare weights secret”. With “Count "
+        "every ballot”, whoever recounts can read each vote. Vote by heads (“One vote each”)."
     ),
     "secrecy-none": lazy(
-        "All weights differ, so this secret vote hides nothing: anybody who checks the count can "
-        "read each member's vote. To keep them secret, vote by heads (“One vote each”)."
+        "All weights differ, so whoever recounts can read each member's vote. To keep them "
+        "secret, vote by heads (“One vote each”)."
     ),
     "secrecy-rare-weights": lazy(
-        "Fewer than %(least)s voters have the weight %(weights)s, so anybody who checks the count"
-        " can work out their votes. To keep them secret, vote by heads (“One vote each”)."
+        "Fewer than %(least)s voters have the weight %(weights)s, so whoever recounts can work "
+        "out their votes. To keep them secret, vote by heads (“One vote each”)."
+    ),
+    "rare-weights-limited": lazy(
+        "This draft needs %(least)s voters of each weight, and these have fewer: %(weights)s. To "
+        "count every ballot, edit it, leave “Fewest members who may vote” empty, and save it."
+    ),
+    "too-few-to-count": lazy(
+        "Only %(count)s may vote, and fewer than %(least)s secret ballots are never opened. "
+        "Choose “Ordinary ballots”."
+    ),
+    "too-few-to-open": lazy(
+        "%(name)s has fewer than %(least)s ballots, so its result would reveal the votes. Nothing "
+        "was opened. Annul it."
     ),
     "secrecy-quorum-refused": lazy(
         "The quorum adds up the ballots' weights, and fewer than %(least)s voters have the weight "
@@ -118,7 +130,7 @@ TEXTS = {
     ),
     "secrecy-quorum-reveals": lazy(
         "The quorum adds up the ballots' weights, and fewer than %(least)s voters have the weight "
-        "%(weights)s. So anybody who checks the count can work out their votes. Let the quorum "
+        "%(weights)s. So whoever recounts can work out their votes. Let the quorum "
         "count heads, or a meeting's attendance."
     ),
     # Warnings about a draft's rules

@@ -1,0 +1,23 @@
+"""The sentences in which a secret ballot says who could find out a vote.
+
+The terminal, paper and the desk's trial ballot share them. The booth and the letters have the same.
+"""
+
+from quorate_counting.publishing.sentences import Translate, untranslated
+
+
+def key_holder_notice(gettext: Translate = untranslated) -> str:
+    """Return the sentence for a ballot whose key an officer or a meeting's chair holds."""
+    return gettext(
+        "Secret ballot, but an officer or whoever runs the servers could find out your vote."
+    )
+
+
+def shares_notice(gettext: Translate = untranslated, *, counts_by_weight: bool) -> str:
+    """Return the sentences for ballots of unequal weights, which a quorum alone may need."""
+    if not counts_by_weight:
+        return gettext("The quorum counts by shares, so whoever recounts may see your vote.")
+    return gettext(
+        "Votes count by shares. The totals can give your vote away, and whoever recounts may see "
+        "it."
+    )
