@@ -206,16 +206,24 @@ def test_tellers_links_ignore_a_posted_site(club, role):
     officer = club.officers[role]
     name = f"tellers-{role}"
     club.plan_meeting(name)
+    club.assert_shows_the_site_without_a_field(officer, f"/meeting/secret?name={name}")
     for posted in ({}, {"site": club.other}):
         form = {"name": name, "tellers": "Tess", **posted}
         page = officer.browser.post("/meeting/secret/tellers", data=form).text
         assert f"{club.site}/trustee/#" in page
-        assert f"{club.other}/trustee/" not in page
+        assert club.other not in page
 
 
 def test_tellers_stored_link_leads_to_the_operators_site(club):
     page = club.officers["officer"].open("/meeting/secret?name=earlier-agm")
     assert f"{club.site}/trustee/#" in page
+    assert club.other not in page
+
+
+def test_guide_to_going_public_does_not_send_officers_to_the_settings(club):
+    page = club.officers["administrator"].open("/going-public")
+    assert FIXED in page
+    assert "in the settings" not in page
     assert club.other not in page
 
 
