@@ -186,7 +186,7 @@ def restore_key(folder: Path, terms: MeetingTerms, backup: bytes, words: str) ->
     file, seed = unlock_backup(parse_backup(backup), wanted, kept or words)
     key = ElectionKey.at(folder, terms.meeting_id)
     key.make_folder(is_restore=True)
-    key.write(relocked(file, seed, kept).written)
+    key.write(file.written if kept else relocked(file, seed, "").written)
     write_file(_backup_file(folder, terms), file.written)
 
 
