@@ -177,7 +177,8 @@ def _advice_lines(arrival: Arrival) -> Iterator[str]:
     yield f"  {HOST_LIST} and cluster/, with ca.key  Upgrades and new certificates need them."
     if arrival.keys_left:
         yield ""
-        yield "These keys of secret ballots stayed here. If the desk asks, give it one:"
+        yield "These keys of secret ballots stayed here. Drafts start again with a new key."
+        yield "If the desk asks for the key of an announced election, give it one:"
         for key in arrival.keys_left:
             yield f"  {key}"
     if not arrival.has_off_site:
