@@ -1,9 +1,11 @@
 """How much an officer and a member read and click, counted in Chromium.
 
     PYTHONPATH=tests .venv/bin/python -P benchmarks/words.py [--quorate PROGRAM] [--pictures DIR]
+        [--hosted]
 
 A club of 25 runs `quorate start`, and holds a secret board election with a motion, a quorum and
-paper. With `--quorate`, the program of another installation does, from version 0.4 on.
+paper. With `--quorate`, the program of another installation does, from version 0.4 on. With
+`--hosted`, the officer works at a hosted desk, from her first page after making a passkey.
 
 A screen is a page load. Its words are the whole page's `innerText` as the person leaves it: with
 the menu and previews, and without closed folds and unchosen options. A click is a link, a button,
@@ -17,8 +19,8 @@ import re
 import subprocess
 import sys
 import tempfile
-from collections.abc import Mapping
-from contextlib import ExitStack
+from collections.abc import Generator, Mapping
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -26,6 +28,7 @@ from playwright.sync_api import Page, ViewportSize, sync_playwright
 
 from support.nodes.cluster import eventually, free_ports
 from support.pages.chromium import FULL_BROWSER, HEADLESS_SHELL, launch_options
+from support.pages.hosted_desk import enrol
 from support.services.mail_server import MailServer, text_of
 
 LAPTOP, PHONE = ViewportSize(width=1366, height=768), ViewportSize(width=375, height=667)
@@ -134,16 +137,27 @@ def write_ballot(officer: Reader) -> None:
     officer.page.wait_for_selector("#ballot-preview >> text=60 euros")
 
 
-def open_and_invite(officer: Reader, mail: MailServer) -> str:
-    """Go from the filled form to sent invitations, and return the key's passphrase."""
-    officer.go("#election .save button")
+def save_key_and_open(officer: Reader) -> str:
+    """Go from the draft to the open election, and return the key's passphrase, if shown."""
+    save = "form[action='/secret/backup'] button"
+    if not officer.sees("#suggested"):
+        with officer.page.expect_download():
+            officer.go(save)
+        return ""
     passphrase = officer.page.inner_text("#suggested")
     with officer.page.expect_download():
-        officer.click("form[action='/secret/backup'] button")
+        officer.click(save)
     officer.go("#written-down")
     officer.type({"passphrase": passphrase})
     officer.if_asked("[name=sure]")
     officer.go("form[action='/secret/announce'] button")
+    return passphrase
+
+
+def open_and_invite(officer: Reader, mail: MailServer) -> str:
+    """Go from the filled form to sent invitations, and return the key's passphrase, if shown."""
+    officer.go("#election .save button")
+    passphrase = save_key_and_open(officer)
     if urlsplit(officer.page.url).path == "/election":
         officer.go(".next a[href^='/mail']")
     officer.if_asked("button[value=account]", leaves=True)
@@ -188,7 +202,8 @@ def publish(officer: Reader, passphrase: str) -> None:
     officer.click("[name=sure]")
     officer.go("form[action='/election/close'] button")
     officer.go("form[action='/paper/finish'] button")
-    officer.type({"passphrase": passphrase})
+    if passphrase:
+        officer.type({"passphrase": passphrase})
     officer.go("form[action='/secret/open'] button")
     officer.go("a:has-text('Tell the members')")
     officer.if_asked("[name=sure]")
@@ -236,11 +251,28 @@ def walk(desk: Page, mail: MailServer, pictures: Path | None) -> None:
     officer.report()
 
 
+@contextmanager
+def hosted_desk(program: Path, club: Path, site: str) -> Generator[str]:
+    """Run a hosted desk beside the club's own, and yield its first officer's invitation."""
+    port = free_ports(1)
+    desk = [program, "--cluster", club / "cluster", "desk"]
+    folder = ["--folder", club.with_name("hosted")]
+    addresses = [f"--public-url=http://localhost:{port}", f"--listen=127.0.0.1:{port}"]
+    command = [*desk, *addresses, "--site", site, *folder]
+    with subprocess.Popen(command, stdout=subprocess.PIPE) as process:
+        try:
+            process.stdout.readline()  # it listens
+            yield subprocess.check_output([*desk, "invite", "Grace", *folder], text=True).strip()
+        finally:
+            process.terminate()
+
+
 def main() -> None:
     """Start everything in a temporary folder, and print each path."""
     parser = argparse.ArgumentParser(description="Count the words and clicks of an election.")
     parser.add_argument("--quorate", type=Path, default=Path(sys.executable).with_name("quorate"))
     parser.add_argument("--pictures", type=Path, help="a folder for each screen and its text")
+    parser.add_argument("--hosted", action="store_true", help="work at a hosted desk")
     options = parser.parse_args()
     if options.pictures:
         options.pictures.mkdir(parents=True, exist_ok=True)
@@ -253,12 +285,16 @@ def main() -> None:
             stdout=subprocess.PIPE,
         )
         stack.callback(stack.enter_context(quorate).terminate)
-        link = next(it["link"] for it in map(json.loads, quorate.stdout) if "link" in it)
+        started = next(event for event in map(json.loads, quorate.stdout) if "link" in event)
         driver = stack.enter_context(sync_playwright())
         browser = driver.chromium.launch(**launch_options(HEADLESS_SHELL or FULL_BROWSER))
         desk = browser.new_page(viewport=LAPTOP, locale="en-GB")
         desk.set_default_timeout(120_000)
-        desk.goto(link)
+        if options.hosted:
+            hosting = hosted_desk(options.quorate.absolute(), Path(home, "club"), started["site"])
+            enrol(desk, stack.enter_context(hosting))
+        else:
+            desk.goto(started["link"])
         desk.wait_for_selector(".sidebar nav")
         walk(desk, stack.enter_context(MailServer()), options.pictures)
 

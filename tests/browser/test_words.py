@@ -11,14 +11,21 @@ import pytest
 ROOT = Path(__file__).parents[2]
 
 
-@pytest.mark.long
-@pytest.mark.extended
-@pytest.mark.usefixtures("chromium")
+pytestmark = [pytest.mark.long, pytest.mark.extended, pytest.mark.usefixtures("chromium")]
+
+
+def walk(*options):
+    script = [sys.executable, "-P", ROOT / "benchmarks/words.py", *options]
+    environment = os.environ | {"PYTHONPATH": ROOT / "tests"}
+    return subprocess.check_output(script, env=environment, text=True)
+
+
+def test_hosted_desk_takes_twelve_clicks_to_the_invitations():
+    assert "Start to invitations: 12 clicks" in walk("--hosted")  # version 0.7 takes 14
+
+
 def test_each_path_is_within_its_goal():
-    script = [sys.executable, "-P", ROOT / "benchmarks/words.py"]
-    said = subprocess.check_output(
-        script, env=os.environ | {"PYTHONPATH": ROOT / "tests"}, text=True
-    )
+    said = walk()
 
     def counted(path, unit):
         return int(re.search(rf"{path}:.*?(\d+) {unit}", said)[1])

@@ -1,4 +1,7 @@
-"""At a hosted desk only a key's maker can save it, with their passkey, and that is logged."""
+"""At a hosted desk only a key's maker can save it, with their passkey, and that is logged.
+
+Keys with typed words are made as a desk makes them below data format 10.
+"""
 
 import re
 from datetime import UTC, datetime
@@ -9,8 +12,11 @@ from quorate_client import Client, Profile
 from quorate_client.acting import acting_for
 from quorate_client.pool import POOL
 from quorate_office.accounts.model import EventKind
+from quorate_office.meetings import meeting_key
+from quorate_office.sealed import announcing, setups
 from quorate_office.sealed.election_key import ElectionKey
 from quorate_office.sealed.setup_folder import SetupFolder
+from quorate_web.desk.elections import key_backup, key_holder
 from quorate_web.desk.hosted.app import make_hosted_desk
 from quorate_web.desk.state import DeskSite
 from quorate_web.server.cluster import ClusterClient
@@ -66,6 +72,12 @@ def ben(folder):
         browser.portal.call(desk.client.close)
 
 
+@pytest.fixture
+def typed_words(monkeypatch):
+    for module in (announcing, setups, meeting_key, key_holder, key_backup):
+        monkeypatch.setattr(module, "keeps_passphrases", lambda _client: False)
+
+
 def colleague(of, name):
     browser = signed_in_client(of.app, name)
     browser.portal = of.portal  # the desk's client belongs to one event loop
@@ -92,6 +104,7 @@ def savers(browser, title):
     return [e.by for e in events if (e.kind, e.subject) == (EventKind.KEY_DOWNLOADED, title)]
 
 
+@pytest.mark.usefixtures("typed_words")
 @pytest.mark.parametrize("name", ["recorded", "former"])
 def test_a_meetings_key_goes_only_to_its_maker(folder, client, ben, name):
     hall, maker = Hall(client, folder, name), colleague(ben, f"Ada {name}")
@@ -123,6 +136,7 @@ def test_a_meetings_key_goes_only_to_its_maker(folder, client, ben, name):
     assert savers(ben, name) == [account.name] * 2
 
 
+@pytest.mark.usefixtures("typed_words")
 @pytest.mark.parametrize("name", ["board", "older"])
 def test_an_elections_key_and_passphrase_go_only_to_its_maker(folder, client, ben, name):
     file = folder / f"{name}.toml"
@@ -145,3 +159,12 @@ def test_an_elections_key_and_passphrase_go_only_to_its_maker(folder, client, be
         assert not is_key(officer.get(OF_ELECTION, params={"name": name}))
         assert is_key(save(officer, OF_ELECTION, name=name)) == (officer is maker)
     assert savers(ben, name) == [f"Cyn {name}"] * 2
+
+
+def test_a_spare_goes_only_to_its_maker(folder, ben):
+    (folder / "kept.toml").write_text(f'name = "kept"\n{BOARD}')
+    maker = colleague(ben, "Dora")
+    assert not is_key(maker.post(OF_ELECTION, data={"file": "kept.toml"}))
+    assert is_key(save(maker, OF_ELECTION, file="kept.toml"))
+    assert not is_key(save(ben, OF_ELECTION, file="kept.toml"))
+    assert savers(ben, "kept") == ["Dora"]

@@ -29,6 +29,7 @@ from quorate_office.roll.credentials import CodeList, Letter, lock_code_list, op
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates.secret import make_secret, require_secret
 from quorate_office.roll.members import add_member, edit_member, reissue_code
+from quorate_office.sealed.kept_passphrases import draw_passphrase, kept_passphrase
 from quorate_office.store import database
 from quorate_office.store.database import Store
 from quorate_office.store.replication import connection, leases, rows
@@ -468,6 +469,7 @@ def test_after_a_rollback_one_choice_of_copy_applies_to_every_desk(cluster, clie
     reissue_code(client, open_codes(a / "letters.csv"), login)
     with Store(a) as store, store.transaction() as changing:
         changing.execute("INSERT INTO openings VALUES (x'01', x'02')")
+    draw_passphrase(a, b"since", f"since {own}".encode())
     secrets = {b"since": make_secret(open_codes(a / "letters.csv"), b"since")}
     assert subject(b) == "since"
     cluster.stop("n1")
@@ -479,6 +481,7 @@ def test_after_a_rollback_one_choice_of_copy_applies_to_every_desk(cluster, clie
     for number in range(3):  # the cluster's revision passes the copies'
         set_subject(fresh, str(number), "second")
     secrets[b"fresh"] = make_secret(open_codes(fresh / "letters.csv"), b"fresh")
+    draw_passphrase(fresh, b"fresh", f"fresh {own}".encode())
 
     assert sharing.catch_up(a).state == sharing.catch_up(b).state == sharing.State.DIVERGED
     with pytest.raises(LocalError) as caught:
@@ -490,6 +493,8 @@ def test_after_a_rollback_one_choice_of_copy_applies_to_every_desk(cluster, clie
     assert content(a) == content(b) == content(fresh)
     assert Directory(client, open_codes(b / "letters.csv")).codes[login].code == valid
     assert "openings" in dict(content(fresh)), "a key's recorded input outlives either choice"
+    assert kept_passphrase(b, f"since {own}".encode())
+    assert kept_passphrase(b, f"fresh {own}".encode())
     assert {
         each: require_secret(open_codes(b / "letters.csv"), each) for each in secrets
     } == secrets

@@ -254,7 +254,7 @@ def test_from_the_link_to_the_result_while_web_servers_and_the_leader_die(
         question.check()
     desk.press("form[action='/roll/begin'] button")
     page.wait_for_selector("main a[href='/roll']")
-    passphrase = start_secret_ballot(desk, TITLE, tmp_path / "backup.secret")
+    start_secret_ballot(desk, TITLE, tmp_path / "backup.secret")
     election = page.url
 
     letters = links_of_letters(desk, TITLE)  # also for the tour's voters, who have key files
@@ -273,7 +273,6 @@ def test_from_the_link_to_the_result_while_web_servers_and_the_leader_die(
     page.check("form[action='/election/close'] [name=sure]")
     desk.press("form[action='/election/close'] button")
     expect(page.locator("#next-step")).to_have_text("Count the votes", timeout=NODES_MS)
-    page.fill("#passphrase", passphrase)
     desk.press("form[action='/secret/open'] button")
     expect(page.locator(".result")).to_contain_text("Ann")
     desk.context.close()

@@ -24,6 +24,7 @@ from lifecycle.steps import (
     recovery,
     runoffs,
     sign_in,
+    spares,
     write_ins,
 )
 
@@ -81,6 +82,7 @@ SCRIPTED = (
     nominations.elect_nominees,
     runoffs.hold_runoff,
     sign_in.offer_sign_in,
+    spares.announce_with_spare,
     recovery.back_up_off_site,
     recovery.restore_with_more_time,
     recovery.restore_and_reopen,

@@ -47,12 +47,14 @@ def words_in(page: str) -> str:
 class HostedOffice(ExitStack):
     """A hosted desk in this process. `ada` is the browser of its administrator."""
 
-    def __init__(self, cluster, folder):
+    def __init__(self, cluster, folder, officer="Ada"):
         super().__init__()
-        # The voting site and the provider do not exist, so nothing may call them.
+        # The voting site, the portal and the provider do not exist, so nothing may call them.
         self.enter_context(patch("quorate_office.sign_in.check_provider"))
         probes = "quorate_web.desk.hosting.before_opening._choose_probes"
         self.enter_context(patch(probes, return_value={}))
+        portal_check = "quorate_web.desk.mail.portal_state.check_portal"
+        self.enter_context(patch(portal_check, return_value=None))
         self.mail_server = self.enter_context(MailServer())
         self.folder = folder
         self.client = self.enter_context(Client(cluster))
@@ -68,7 +70,7 @@ class HostedOffice(ExitStack):
             portal_url="https://members.example.org",
         )
         self.app = make_hosted_desk(self.desk, "https://desk.example.org")
-        self.ada = self.enter_context(signed_in_client(self.app, "Ada"))
+        self.ada = self.enter_context(signed_in_client(self.app, officer))
         self.callback(self.ada.portal.call, self.desk.client.close)
         self.callback(self.desk.state.jobs.close)
         self._set_up()
@@ -129,8 +131,8 @@ class HostedOffice(ExitStack):
         page = self._draft(name, group, {"sealed": "officer"} | settings)
         spare = self._send(page, "/secret/backup", self.confirmed("/secret/backup"))
         spare.raise_for_status()
-        self._send(page, "/secret/announce")
-        eventually(lambda: name in self._election_names(), "it is announced")
+        self._send(page, "/secret/announce").raise_for_status()
+        eventually(lambda: self.client.find_set(name) or name in self._election_names(), "open")
         return spare.content
 
     def _draft(self, name, group, settings):

@@ -8,7 +8,7 @@ NODES_MS = 90_000
 
 
 def start_secret_ballot(window, title, backup, *, weighted=False):
-    """Go from the template to an open election, and return the key's passphrase."""
+    """Go from the template to an open election, and return any passphrase that the desk shows."""
     page = window.open("/draft/new?template=person&options=all")
     for field, text in {"title": title, "q0.text": "Who?", "q0.choices": "Ann\nBen"}.items():
         page.fill(f"[name='{field}']", text)
@@ -21,7 +21,18 @@ def start_secret_ballot(window, title, backup, *, weighted=False):
         page.check("[name=weighted][value=yes]")
         page.check("[name=small][value=accept]")
     window.press("#election .save button")
+    if page.locator("form[data-then]").count():
+        return open_hosted_draft(window, backup)
     return open_draft(window, backup)
+
+
+def open_hosted_draft(window, spare):
+    """Save the spare and open the election, with a hosted desk's one button."""
+    page = window.page
+    with page.expect_download() as saved:
+        window.press("form[action='/secret/backup'] button")
+    saved.value.save_as(spare)
+    _await_invitations(window)
 
 
 def open_draft(window, backup):
@@ -46,10 +57,15 @@ def open_draft(window, backup):
     announce("six other words than the right")
     expect(page.get_by_role("alert")).to_contain_text("not the passphrase")
     announce(words)
+    _await_invitations(window)
+    return words
+
+
+def _await_invitations(window):
+    page = window.page
     if "/mail" in page.url:  # unless the servers are still signing
         window.press("#opened")
     expect(page.locator("#next-step")).to_have_text("Invite the members", timeout=NODES_MS)
-    return words
 
 
 def links_of_letters(window, title):
