@@ -19,7 +19,6 @@ def start_secret_ballot(window, title, backup, *, weighted=False):
     expect(early).to_be_checked()
     if weighted:
         page.check("[name=weighted][value=yes]")
-        page.check("[name=small][value=accept]")
     window.press("#election .save button")
     if page.locator("form[data-then]").count():
         return open_hosted_draft(window, backup)
