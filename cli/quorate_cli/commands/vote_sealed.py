@@ -201,8 +201,7 @@ class Booth:
             is_entitled = bool(definition.meeting.weight_of(entry.number))
         else:
             is_member = has_electorate or entry.group in definition.groups
-            weights = {weight_class.weight for weight_class in definition.classes}
-            is_entitled = is_member and weight in weights
+            is_entitled = is_member and weight in definition.class_weights
         if not is_entitled:
             raise rejected("GROUP_NOT_ALLOWED")
         if any(listing.excluded for listing in listings):

@@ -134,8 +134,7 @@ class SealedVotingApi(RollApi):
         too few nodes for a majority.
         """
         nodes = self._configured_nodes
-        possible_weights = {weight_class.weight for weight_class in definition.classes}
-        if possible_weights == {reported_weight} or len(nodes) < definition.majority:
+        if definition.class_weights == {reported_weight} or len(nodes) < definition.majority:
             return reported_weight
         return await agreed_weight(
             self._routes.clients(),

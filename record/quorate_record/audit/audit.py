@@ -88,11 +88,10 @@ def _ballot_problems(record: Record, row: BoardRow, person: RollEntry | None) ->
 
     was_added_late = person.since >= definition.roll.count  # after the roll's head in `definition`
     admits_late_voters = definition.late_roll or definition.codes
-    allowed_weights = {weight_class.weight for weight_class in definition.classes}
     if definition.meeting:
         if not definition.meeting.weight_of(row.number):
             yield f"number {row.number} is not in the entitled set"
-    elif person.group not in definition.voter_groups or weight not in allowed_weights:
+    elif person.group not in definition.voter_groups or weight not in definition.class_weights:
         yield f"number {row.number} may not vote here"
     elif was_added_late and not admits_late_voters:
         yield f"number {row.number} came on the roll too late"

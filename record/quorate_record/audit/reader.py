@@ -147,12 +147,19 @@ class Record:
         return self.board is not None and self.board.roll == Head.of(self.roll)
 
     @cached_property
+    def rows_by_weight(self) -> Mapping[int, Sequence[BoardRow]]:
+        """The board's rows by weight."""
+        by_weight: dict[int, list[BoardRow]] = {}
+        for row in self.rows:
+            by_weight.setdefault(row.weight, []).append(row)
+        return by_weight
+
+    @cached_property
     def cast(self) -> Mapping[int, Sequence[bytes]]:
         """The board's ballots by weight."""
-        by_weight: dict[int, list[bytes]] = {}
-        for row in self.rows:
-            by_weight.setdefault(row.weight, []).append(row.ballot)
-        return by_weight
+        return {
+            weight: [row.ballot for row in rows] for weight, rows in self.rows_by_weight.items()
+        }
 
     @cached_property
     def marks(self) -> Mapping[int, bytes]:
@@ -207,7 +214,6 @@ class Record:
         definition = self.definition
         if definition.meeting:
             return definition.meeting.entitled.presence.voting
-        allowed_weights = {weight_class.weight for weight_class in definition.classes}
         admits_late_voters = definition.late_roll or definition.codes
         weights: list[int] = []
         for person in self.people.values():
@@ -215,7 +221,7 @@ class Record:
                 continue
             weight = definition.class_of(person.weight)
             was_added_late = person.since >= definition.roll.count
-            if weight in allowed_weights and (admits_late_voters or not was_added_late):
+            if weight in definition.class_weights and (admits_late_voters or not was_added_late):
                 weights.append(weight)
         return Headcount(len(weights), sum(weights))
 

@@ -117,7 +117,7 @@ class RollAuditor:
         self.added_late = 0
         self.unknown_signers: set[int] = set()
         self._last_added_number = 0
-        self._allowed_weights = {weight_class.weight for weight_class in definition.classes}
+        self._allowed_weights = definition.class_weights
         self._allowed_kinds = set(definition.voter_groups)
         if definition.meeting:
             self._allowed_kinds |= {GUEST, card_group(definition.meeting.entitled.meeting_id)}

@@ -280,13 +280,17 @@ class Definition:
     """Its canonical JSON."""
     e: bytes = field(init=False, repr=False, compare=False)
     """The election hash."""
+    class_weights: frozenset[int] = field(init=False, repr=False, compare=False)
+    """The weights that a ballot can have."""
 
     def __post_init__(self) -> None:
-        """Compute the version, the encoding and the hash once."""
+        """Compute the derived fields once."""
         # The class is frozen, so plain assignments would fail.
         object.__setattr__(self, "version", self._find_oldest_version())
         object.__setattr__(self, "written", to_json(self._as_json()))
         object.__setattr__(self, "e", election_hash(self.written))
+        weights = frozenset(weight_class.weight for weight_class in self.classes)
+        object.__setattr__(self, "class_weights", weights)
 
     def _find_oldest_version(self) -> int:
         has_write_ins = any(question.write_ins for question in self.questions)

@@ -89,8 +89,8 @@ class AuditedRecord:
     def layer_input(self, layer: int, weight: int) -> Sequence[LayerInput]:
         """Return the ballots to decrypt."""
         if layer == 1:
-            rows = self.record.rows
-            return [LayerInput(row.ballot, row.key) for row in rows if row.weight == weight]
+            rows = self.record.rows_by_weight.get(weight, ())
+            return [LayerInput(row.ballot, row.key) for row in rows]
         return [LayerInput(entry) for entry in self.record.lists[layer - 1, weight]]
 
     def name(self, trustee: int) -> str:
@@ -309,8 +309,9 @@ def open_ballots(
 
     files: dict[str, bytes] = {}
     accounts: list[bytes] = []
+    trustee_number = session.number  # it parses the definition, which grows with the weights
     for weight in audited.record.weights():
-        entries, account = _open_weight(context, layer_key, weight, progress)
+        entries, account = _open_weight(context, layer_key, trustee_number, weight, progress)
         accounts.append(account.written)
         files[archive.list_name(layer, weight)] = b"".join(entries)
         files[archive.account_name(layer, weight)] = account.written
@@ -345,7 +346,11 @@ def is_opened(context: DecryptionContext, layer: int, files: Mapping[str, bytes]
 
 
 def _open_weight(
-    context: DecryptionContext, layer_key: LayerKey, weight: int, progress: Callable[[], object]
+    context: DecryptionContext,
+    layer_key: LayerKey,
+    trustee_number: int,
+    weight: int,
+    progress: Callable[[], object],
 ) -> tuple[tuple[bytes, ...], Opening]:
     """Return the output list of one weight, and its signed account."""
     audited = context.audited
@@ -363,7 +368,7 @@ def _open_weight(
         surplus=output.surplus,
         unopened=output.unopened,
         copies=tuple(Copies(count, entry) for entry, count in output.copies),
-        by=context.session.number,
+        by=trustee_number,
         helpers=layer_key.helpers,
     )
     previous = audited.record.previous(layer, weight) or b""

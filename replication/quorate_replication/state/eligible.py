@@ -186,7 +186,7 @@ class EligibleTracker:
         if terms.by_heads:
             voters = sum(voters_by_weight.values())
             return Headcount(voters, voters)
-        weights = election.box.class_weights & voters_by_weight.keys()
+        weights = election.box.terms.class_weights & voters_by_weight.keys()
         return Headcount(
             sum(voters_by_weight[weight] for weight in weights),
             sum(voters_by_weight[weight] * weight for weight in weights),
@@ -199,7 +199,7 @@ class EligibleTracker:
         if freeze is None:
             return Headcount()
 
-        class_weights = box.class_weights
+        class_weights = box.terms.class_weights
         late_weights = list[int]()
         for number in freeze.added:
             voter = self._signed_voters.sealed_voter(number)

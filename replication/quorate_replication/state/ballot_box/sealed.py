@@ -163,11 +163,6 @@ class SealedBox:
         return self.terms.e
 
     @property
-    def class_weights(self) -> set[int]:
-        """The weights that a ballot can have: one for each class of the definition."""
-        return {weight_class.weight for weight_class in self.terms.classes}
-
-    @property
     def is_announced(self) -> bool:
         """Whether a majority of the nodes has attested the announcement. Voting needs that."""
         return Attest.KIND_ANNOUNCED in self.attested

@@ -136,7 +136,7 @@ class _Rules:
             return Outcome.ACCEPTED
 
         # The election is announced, so this is a latecomer (rule 2).
-        if holds(election, SealedBox) and change.weight not in election.box.class_weights:
+        if holds(election, SealedBox) and change.weight not in election.box.terms.class_weights:
             return Outcome.WEIGHT_INVALID
         self._latecomers += 1
         if election.corrections.added + self._latecomers > election.corrections.may_add:

@@ -135,7 +135,7 @@ def may_vote(
     if joined_late and not terms.late_roll:
         return False
     weight = terms.ballot_weight(number, roll_weight)
-    return meetings.may_cast(election, number, group) and weight in election.box.class_weights
+    return meetings.may_cast(election, number, group) and weight in election.box.terms.class_weights
 
 
 def _find_voter(

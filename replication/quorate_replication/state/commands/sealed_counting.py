@@ -118,4 +118,4 @@ def _is_well_formed(step: Step, box: SealedBox) -> bool:
     if any(len(digest) != HASH_BYTES for digest in hashes):
         return False
     weights = [file.weight for file in step.files]
-    return weights == sorted(set(weights)) and box.class_weights.issuperset(weights)
+    return weights == sorted(set(weights)) and box.terms.class_weights.issuperset(weights)

@@ -3,20 +3,29 @@
 import re
 from dataclasses import replace
 from hashlib import sha256
+from unittest.mock import patch
 
 import pytest
 
+from quorate_client import LocalError
 from quorate_counting import Headcount
+from quorate_office.elections.resuming import Reopening
+from quorate_office.sealed.election_key import ElectionKey, WantedKey
 from quorate_record.audit.audit import audit
 from quorate_record.audit.report import as_json, as_text
 from quorate_record.audit_request import AuditRequest, run_audit
 from quorate_record.evidence import LayerEvidence, verify_evidence
 from quorate_record.formats import archive, members_copy
+from quorate_record.formats.definition import Definition
 from quorate_record.formats.tally import Outcome
+from quorate_record.trustees.keystore import KeyFile
 from quorate_record.voters.verify import CheckState, complaint, verify
 from support.forgery.tampering import packed
 from support.sealed import written_in
+from support.sealed.election import SealedElection
 from support.sealed.insiders import FORGERIES, counts, forge
+from support.sealed.on_nodes import opened
+from support.sealed.people import seed
 from support.sealed.rare_weights import (
     ANNULS_REVIEW,
     ballot_file,
@@ -169,6 +178,39 @@ def test_only_the_full_record_exposes_false_totals():
     both = run_audit(AuditRequest(records={"copy": packed(copy, report.e), "full": record}))
     assert [finding.what for finding in both.findings] == ["was counted wrongly: questions"]
     assert both.parties == ["node n1", "node n2"]
+
+
+def reopened(election, folder):
+    """Return the full record that the key holder makes of the members' copy."""
+    definition = election.definition
+    key = KeyFile.lock(seed("trustee", 1), definition.election_id, definition.title, "t1", "")
+    reopening = Reopening(definition, ElectionKey(folder / "keys/none"), WantedKey.of(definition))
+    return reopening.full_record(packed(copy_of(election), definition.e), key.written, "")
+
+
+@pytest.mark.long
+def test_key_gives_back_the_full_record_unless_other_votes_were_counted(tmp_path):
+    election = honest()
+    assert reopened(election, tmp_path) == packed(election.files(), election.definition.e)
+    with pytest.raises(LocalError, match="other votes than were counted"):
+        reopened(hold(replaces_bobs_vote), tmp_path)
+
+
+@pytest.mark.long
+def test_opening_parses_the_definition_no_more_often_for_more_weights():
+    def parse_count(weights):
+        voters = {f"v{weight}": weight for weight in range(1, weights + 1)}
+        election = SealedElection(voters, trustees=1, wait_board_s=0, wait_last_s=0)
+        election.begin()
+        for name in voters:
+            election.cast(name, [0])
+        election.close()
+        record = packed(election.files(), election.definition.e)
+        with patch.object(Definition, "read", wraps=Definition.read) as read:
+            opened(election.definition, election.trustees[0], 1, record)
+        return read.call_count
+
+    assert parse_count(6) == parse_count(2)
 
 
 def test_audit_of_both_copies_recounts():
