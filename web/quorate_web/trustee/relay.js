@@ -11,6 +11,8 @@ const LOOPBACK = ["127.0.0.1", "localhost"];
 const MAX_BYTES = 1 << 30;
 const FILES_TIMEOUT_MS = 30_000;
 const ARCHIVE_TIMEOUT_MS = 900_000;
+/** Tells the relay that this page can read a record with hashes in place of votes. */
+const COPY = "copy=members";
 /** Every call may be repeated. These pauses outlast the election of a new leader. */
 const RETRY_PAUSES_MS = [500, 1000, 2000];
 
@@ -53,7 +55,7 @@ export class Relay {
    * teller also gets the title of the `meeting`, and its `charter` once it has one.
    */
   async files() {
-    const { bytes } = await this.#call("files", FILES_TIMEOUT_MS);
+    const { bytes } = await this.#call(`files?${COPY}`, FILES_TIMEOUT_MS);
     const { trustee, files, definition, record, closed, meeting, charter } = JSON.parse(new TextDecoder().decode(bytes));
     return {
       number: Number(trustee),
@@ -69,7 +71,7 @@ export class Relay {
   async record() {
     const { tag } = this.#record;
     const headers = tag ? { "If-None-Match": tag } : {};
-    const { response, bytes } = await this.#call("record?copy=members", ARCHIVE_TIMEOUT_MS, { headers });
+    const { response, bytes } = await this.#call(`record?${COPY}`, ARCHIVE_TIMEOUT_MS, { headers });
     if (response.status !== 304) this.#record = { tag: response.headers.get("etag") ?? "", bytes };
     return this.#record.bytes;
   }

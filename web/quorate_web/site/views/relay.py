@@ -13,7 +13,8 @@ Rule 4. A record is served only if a majority of the nodes has the same, and nev
 Rule 5. For a meeting's tellers, the election is the secret vote whose ballots are being opened.
 Rule 6. An election for members only is read with the token that the nodes give with the relay.
 Rule 7. The record is the members' copy. A page of version 0.7 would refuse its hashes as damage. It
-        does not name the copy, and is told to load the new page.
+        does not name the copy, and is told so when it asks for the files. It shows that as no
+        alarm, unlike a refusal of the record with any status below 500.
 """
 
 import asyncio
@@ -55,6 +56,7 @@ from quorate_web.server.cluster import ClusterClient
 from quorate_web.server.middleware.logs import ErrorMiddleware
 from quorate_web.server.middleware.security import BodyLimitMiddleware
 from quorate_web.server.request import RequestContext
+from quorate_web.site.views.sealed_api import has_members_copy, is_from_old_page
 
 log = logging.getLogger(__name__)
 
@@ -67,7 +69,7 @@ _BEARER = re.compile(f"Bearer ({TOKEN_PATTERN})")
 _UNKNOWN_LINK = "This link is not valid. Use the one in your newest mail, or ask the officer."
 _OUTDATED_PAGE = (
     "The ballots are all opened, and this page is too old to read the record. Nothing is wrong. "
-    "Load the page again from your link."
+    "Load the page again. If it is a saved copy, save the new page in its place."
 )
 _HEADERS = {
     "Access-Control-Allow-Origin": "*",
@@ -125,15 +127,16 @@ async def relay_files(call: _Call) -> Response:
     relay = call.relay
     files = (relay.draft, relay.accepts, *(file.content for file in relay.files))
     try:
-        await call.ctx.client.get_sealed_election("", e=call.definition().e)
-        is_announced = True
+        election = await call.ctx.client.get_sealed_election("", e=call.definition().e)
     except NotFound:
-        is_announced = False
+        election = None
+    if is_from_old_page(call.ctx) and await has_members_copy(call.ctx, election):  # rule 7
+        raise HTTPException(409, _OUTDATED_PAGE)
     answer = {
         "trustee": relay.trustee,
         "files": [to_base64(content) for content in files if content],
         "definition": to_base64(call.encoded_definition),
-        "record": is_announced,
+        "record": election is not None,
         "closed": relay.closed,
     }
     meeting = call.meeting
@@ -173,7 +176,8 @@ async def relay_record(call: _Call) -> Response:
             return Response(status_code=304, headers={"ETag": tag})
     content = await _fetch_agreed_record(client, definition)
     if is_members_copy(content) and call.ctx.query("copy") != "members":  # rule 7
-        raise HTTPException(409, _OUTDATED_PAGE)
+        status = 503 if is_from_old_page(call.ctx) else 409
+        raise HTTPException(status, "This record has hashes. Upgrade, or ask with ?copy=members.")
     headers = {"ETag": f'"{sha256(content).hexdigest()}"'}
     return Response(content, media_type="application/octet-stream", headers=headers)
 

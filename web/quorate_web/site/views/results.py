@@ -2,7 +2,6 @@
 
 import asyncio
 from collections.abc import Sequence
-from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 
@@ -13,7 +12,6 @@ from quorate_client import (
     ElectionSet,
     ElectionState,
     GetResultsOutcome,
-    QuorateError,
     Results,
     SealedElection,
     reading_with,
@@ -42,7 +40,7 @@ from quorate_web.server.remarks import remarks_for
 from quorate_web.server.removals import find_removal
 from quorate_web.server.request import RequestContext, page, redirect
 from quorate_web.server.settings import Settings
-from quorate_web.site.views.sealed_api import find_election
+from quorate_web.site.views.sealed_api import has_members_copy
 
 _FILES = {
     "csv": (write_csv, "text/csv"),
@@ -185,18 +183,8 @@ async def _result_page(
         read_token=to_base64(read_token),
         electorate=to_base64(election.electorate) if election else "",
         restored=published.sealed.response.restored if published.sealed else None,
-        is_members_copy=links_to_record and await _has_members_copy(ctx, published.sealed),
+        is_members_copy=links_to_record and await has_members_copy(ctx, published.sealed),
     )
-
-
-async def _has_members_copy(ctx: RequestContext, sealed: SealedElection | None) -> bool:
-    """Return whether the record has hashes. A reader's check downloads the same file next."""
-    if sealed is None or sealed.is_deleted or len(sealed.definition.classes) == 1:
-        return False
-    with suppress(QuorateError):  # The result is shown even if its record cannot be had.
-        cached = await find_election(ctx, to_base64(sealed.definition.e))
-        return (await cached.record()).has_hashes
-    return False
 
 
 async def _find_set(ctx: RequestContext, name: str, results: Results) -> ElectionSet | None:

@@ -31,6 +31,7 @@ from quorate_client import (
     ElectionState,
     Envelope,
     QuorateError,
+    SealedElection,
     Unauthenticated,
     Untrusted,
     reading_with,
@@ -69,6 +70,22 @@ async def find_election(ctx: RequestContext, encoded: str) -> CachedElection:
         return await records.get(decode_field(encoded, _HASH_BYTES))
     except Untrusted:  # a node sent an invalid or different definition
         raise HTTPException(502) from None
+
+
+async def has_members_copy(ctx: RequestContext, sealed: SealedElection | None) -> bool:
+    """Return whether the record is known to have hashes. It is cached for the next download."""
+    if sealed is None or sealed.is_deleted or len(sealed.definition.classes) == 1:
+        return False
+    with suppress(QuorateError):  # A result is shown even if its record cannot be had.
+        cached = await find_election(ctx, to_base64(sealed.definition.e))
+        return (await cached.record()).has_hashes
+    return False
+
+
+def is_from_old_page(ctx: RequestContext) -> bool:
+    """Return whether a page's script asks without naming the copy of the record (rule 7)."""
+    is_from_script = ctx.request.headers.get("sec-fetch-mode", "navigate") != "navigate"
+    return is_from_script and not ctx.query("copy")
 
 
 def decode_field(encoded: str, length: int | None = None) -> bytes:
@@ -368,8 +385,7 @@ async def _status_json(cached: CachedElection) -> dict[str, object]:
 @page
 async def record(ctx: RequestContext) -> Response:
     """Return the whole record, as it is now. Pages first ask for its size, with HEAD."""
-    copy = ctx.query("copy")
-    if copy not in {"", "members"}:
+    if ctx.query("copy") not in {"", "members"}:
         return ctx.show_message(*messages.ONLY_MEMBERS_COPY, status=400)
     if ctx.request.method == "GET" and not ctx.allows(ctx.site.settings.limits.records):
         return rate_limited(ctx)
@@ -377,8 +393,7 @@ async def record(ctx: RequestContext) -> Response:
     if await cached.is_deleted():
         return ctx.show_message(*messages.DELETED, status=410)
     file = await cached.record()
-    is_from_script = ctx.request.headers.get("sec-fetch-mode", "navigate") != "navigate"
-    if file.has_hashes and is_from_script and not copy:  # rule 7
+    if file.has_hashes and is_from_old_page(ctx):
         return ctx.show_message(*messages.OUTDATED_PAGE, status=409)
     return FileResponse(file.path, media_type="application/octet-stream")
 
