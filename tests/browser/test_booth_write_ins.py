@@ -38,7 +38,8 @@ COUNT = """
 const { countReviewed, withNewNames } = await import("/counting/write_ins.js");
 const people = ([voters, weight]) => ({ voters: BigInt(voters), weight: BigInt(weight) });
 async function judge(question, result, given) {
-  if (!t.isResult(question, result)) throw new Error(`unreadable: ${JSON.stringify(result)}`);
+  const isReadable = t.isResult(question, result, Boolean(result.write_ins?.moved));
+  if (!isReadable) throw new Error(`unreadable: ${JSON.stringify(result)}`);
   const extended = withNewNames(question, result);
   const { undecided, papers, disputed, voided } = await t.assess(extended, result, {
     withheld: people(given.withheld), papers: people(given.papers),

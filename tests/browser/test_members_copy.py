@@ -30,6 +30,7 @@ from support.sealed.rare_weights import (
     replaces_bobs_vote,
     swaps_bob_and_gil,
 )
+from support.suite.levels import first_in_gate
 from support.trust.versions import FOLDER, MAKERS, OF_OUTCOME
 
 from .test_audit_agreement import HONEST, OF_OUTCOME_IN_BROWSER, WRONG
@@ -37,7 +38,9 @@ from .test_audit_agreement import HONEST, OF_OUTCOME_IN_BROWSER, WRONG
 pytestmark = pytest.mark.long
 
 HASHES = archive.hashes_name(1, 1)
+GATE_VECTOR = "version-5-write-ins"
 UNREADABLE_DEFINITION = "a class below its minimum"
+REVIEWED = {"answers": 1, "moved": [1, 0, 0], "names": [], "votes": 1}
 AUDIT = """
 const { findings, isMembersCopy, isUnsigned, results } = await t.verifyElection(given.record);
 return {
@@ -83,7 +86,9 @@ def findings_of(verdict: dict[str, Any]) -> list[tuple[str, list[str]]]:
     return [(finding["code"], finding["who"]) for finding in verdict["findings"]]
 
 
-@pytest.mark.parametrize("name", MAKERS)
+@pytest.mark.parametrize(
+    "name", first_in_gate([GATE_VECTOR, *sorted(MAKERS.keys() - {GATE_VECTOR})])
+)
 def test_copy_of_a_test_vector_has_the_results_of_the_full_record(booth: Booth, name: str):
     full = (FOLDER / f"{name}.qrecord").read_bytes()
     report, record = audit(archive.read(full))
@@ -219,6 +224,8 @@ def changes_first_result(**fields):
         ("questions", changes_first_result(elected=[9])),
         ("questions", changes_first_result(decision="runoff")),
         ("questions", changes_first_result(void=0)),
+        ("questions", changes_first_result(blank=-1)),
+        ("questions", changes_first_result(write_ins=REVIEWED)),
     ],
 )
 def test_the_fields_that_need_no_votes_are_checked(booth: Booth, field: str, value):
@@ -226,8 +233,9 @@ def test_the_fields_that_need_no_votes_are_checked(booth: Booth, field: str, val
     assert set(audit_copy(booth, record)["codes"]) == {"outcome-wrong"}
 
 
-def test_a_review_with_an_unreadable_result_is_refused(booth: Booth):
-    review = written_in.invalid("", written_in.changes_result(counts=[1]))
+@pytest.mark.parametrize("fields", [{"counts": [1]}, {"write_ins": {"answers": 1, "votes": 1}}])
+def test_a_review_with_an_unreadable_result_is_refused(booth: Booth, fields):
+    review = written_in.invalid("", written_in.changes_result(**fields))
     assert audit_copy(booth, review.record())["codes"] == ["write-ins-wrong"]
 
 

@@ -73,7 +73,7 @@ export function takeReview(reader, review, signed) {
   const spellings = questions.map(() => []);
   for (const { accepted, question: id, result } of review) {
     const index = questions.findIndex((question) => question.id === id && question.write_ins);
-    if (index < 0 || !isResult(questions[index], result)) {
+    if (index < 0 || !isResult(questions[index], result, true)) {
       reader.report("write-ins-wrong");
       break;
     }

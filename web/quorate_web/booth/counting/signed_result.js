@@ -60,8 +60,9 @@ function resultSchema(question, choiceCount) {
  *
  * @param {Question} question
  * @param {any} written
+ * @param {boolean} [isReviewed] it is from a review of write-ins, and not from the outcome
  */
-export function isResult(question, written) {
+export function isResult(question, written, isReviewed = false) {
   const choiceCount = question.choices.length + (written?.write_ins?.names?.length ?? 0);
   let fields;
   try {
@@ -74,7 +75,7 @@ export function isResult(question, written) {
   const attendances = [quorum?.heads, quorum?.weight].flatMap((attendance) => attendance ?? []);
   if (quorum && quorum.met !== attendances.every(({ needed, voted }) => voted >= needed)) return false;
   if (Boolean(heads) !== Boolean(question.heads_majority)) return false;
-  if (Boolean(writeIns?.moved) !== Boolean(writeIns?.names)) return false;
+  if (Boolean(writeIns?.moved) !== isReviewed || Boolean(writeIns?.names) !== isReviewed) return false;
 
   const result = {
     ...emptyResult(0),

@@ -41,8 +41,9 @@ export const recountCaveat = ({ isUnsigned }) => [localized(isUnsigned ? "check.
  * @param {{own: number, proxies: number}} counts of the ballots
  */
 export function renderUnchanged(verdict, { own, proxies }) {
-  const done = (/** @type {string} */ key, /** @type {number} */ count) => count > 0 && [make("span", { class: "done" }, localized(key, { count })), " "];
-  return make("p", {}, done("check.unchanged", own), done("check.unchanged-proxies", proxies), recountCaveat(verdict));
+  const sentence = (/** @type {string} */ key, /** @type {number} */ count) => count > 0 && [localized(key, { count }), " "];
+  const done = make("span", { class: "done" }, sentence("check.unchanged", own), sentence("check.unchanged-proxies", proxies));
+  return make("p", {}, done, recountCaveat(verdict));
 }
 
 /**
