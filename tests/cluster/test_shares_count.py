@@ -12,6 +12,13 @@ from quorate_cli.main import main
 from quorate_client import Client, SealedStage, SealedTerms
 from quorate_office.election_sets import find_set
 from quorate_office.election_toml import read_election_file
+from quorate_office.letters.mailing import LetterElection
+from quorate_office.letters.small_print import small_print
+from quorate_office.letters.wording import Wording
+from quorate_office.organisation.settings import Organisation
+from quorate_office.paper import printing
+from quorate_office.paper.poll import Poll
+from quorate_office.roll.credentials import open_codes
 from quorate_office.sealed import announcing
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.sealed.setups import find_sealed
@@ -124,6 +131,19 @@ def test_desk_and_file_count_every_ballot_and_say_so(client, terminal, desk):
     terminal.type("election", "close", "file", "--yes")
     terminal.type("election", "open", "file", "--yes")
     assert "360" in terminal.type("election", "result", "file")
+
+
+def test_paper_ballot_and_small_print_say_each_risk_once(client):
+    announce(client, write("paper", "paper = true\n"))
+    poll = Poll.of(client, open_codes(Path("letters.csv")), "paper")
+    paper = printing.ballots(poll, Organisation.load(Path()), [110]).decode()
+    sealed = find_sealed(client, "paper").definition
+    election = LetterElection("paper", "paper", (), 0, sealed.ends_us, weighted=True, sealed=sealed)
+    paragraphs = small_print(Wording("en"), election)
+    letter = " ".join(paragraph.text for paragraph in paragraphs)
+    for text in (paper, letter):
+        assert text.count(KEY_HOLDER) == 1
+        assert text.count(SHARES) == 1
 
 
 def test_older_draft_that_withholds_counts_every_ballot_once_it_is_saved_again(client, desk):

@@ -261,7 +261,14 @@ def elections(scene):
     rare = _changed(ada, weight=2)
     officer.edit(ada, rare, replace_code=False)
     ada.weight = rare.weight
-    scene.does(officer.announce, scene.draft("sale", "secret", weighted=True))
+    # A weight that one member has is no obstacle, but two ballots are not opened.
+    sale = scene.announce("sale", "secret", weighted=True)
+    invite(scene.world, CHOOSE, sale)
+    scene.vote(sale, scene.people[:2])
+    scene.does(officer.close, sale)
+    sale.stage = "closed"
+    bring_to_result(scene.world, CHOOSE, sale)
+    assert sale.stage == "annulled"
 
 
 def meetings(scene):
@@ -316,7 +323,8 @@ def paper(scene):
     election.end_voting(scene.world.now)
     scene.check()
     for action in (officer.open_ballots, officer.delete):
-        scene.is_refused(None if scene.is_at_desk else "awaits paper", action, election)
+        # The desk has no button, and its page warns that Ada's weight has no other online ballot.
+        scene.is_refused("few online" if scene.is_at_desk else "awaits paper", action, election)
     twice = papers[:1] * 2
     scene.is_refused("too many papers", officer.count_papers, election, twice, as_totals=True)
     scene.mark(election, [cleo])
