@@ -146,8 +146,8 @@ def test_members_only_meeting_survives_mistakes_with_codes_and_stays_private(  #
     assert re.findall(r"(\w+) Present Has voted", desk.open(DOOR)) == ["Ada"]
     cast(bob, "Yes")
     club.close("Rejected: 4 yes, 6 no")
-    expect(ada.get_by_text("Your vote is in the count")).to_be_visible()
-    expect(ada.get_by_text("The vote that you cast as a proxy is in the count")).to_be_visible()
+    expect(ada.get_by_text("Your ballot was opened unchanged.")).to_be_visible()
+    expect(ada.get_by_text("that you cast as a proxy was opened unchanged.")).to_be_visible()
     assert not barriers(ada, "meeting-own-codes", "phone")
     assert "0 of 5 ballots are in" in desk.press("Repeat this vote")  # Flo for Dan
     cast(flo, "Yes")

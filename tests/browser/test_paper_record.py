@@ -113,7 +113,7 @@ def test_every_reader_accepts_a_real_vote_with_paper(chromium, tmp_path):
 
         with web_app(Profile.load(cluster.folder)) as site, chromium.new_page() as page:
             page.goto(f"{site}/booth/?verify={to_base64(e)}")
-            page.get_by_role("heading", name="The result is verified").wait_for()
+            page.get_by_role("heading", name="The record is in order, but not recounted").wait_for()
             expect(page.locator("main")).to_contain_text("Marks without a paper: 1.")
             expect(page.locator("tr").nth(1).locator("td")).to_have_text(["0.03", "1"])
             assert barriers(page, "booth/verify-paper", "phone") == []

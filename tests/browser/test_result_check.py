@@ -357,12 +357,13 @@ def test_a_changed_written_name_is_caught_by_its_voter(club, monkeypatch):
 
 @pytest.mark.extended
 def test_a_withheld_ballot_raises_no_alarm(club):
-    club.invite("few", 'codes = "election"\nweighted = true\nmin_class = 2\nmin_cast = 2')
+    limits = 'small = "withhold"\nmin_class = 2\nmin_cast = 2'
+    club.invite("few", f'codes = "election"\nweighted = true\n{limits}')
     alone, other = club.vote(0, "No"), club.vote(4, "Yes")
     assert club.council.office(partial(vote_online, name="few", login="Member 5", vote=[[0]]))
     club.count("few")
     says(alone.open(club.link(0)), "they stay locked and do not count")
-    says(other.open(club.link(4)), COUNTED)
+    says(other.open(club.link(4)), "Your ballot was opened unchanged.")
 
 
 @pytest.mark.extended
