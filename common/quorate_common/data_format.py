@@ -54,6 +54,8 @@ class DataFormat(enum.IntEnum):
     """The format of version 0.8. Its snapshots have version 10.
 
     An election that ends before a restore is dealt with is held, until it is reopened or published.
+    A meeting's chair counts rare weights unless the vote's draft has `withhold_rare_weights`.
+    Members get hashes in place of rare votes, and a hosted desk keeps its keys' passphrases.
     """
 
 

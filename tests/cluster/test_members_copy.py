@@ -35,7 +35,7 @@ from support.sealed.on_nodes import final_record, set_peers
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
-BY_SHARES = f'{USUAL}\nweighted = true\nsmall = "accept"\nmin_class = 1'
+BY_SHARES = f"{USUAL}\nweighted = true"
 NORTH = "Congress (North)"
 KINDS = ("election", "set", "meeting")
 LOCAL_ERROR = 6
@@ -66,7 +66,7 @@ def vote_in_the_hall(client, folder):
     hall = Hall(client, folder, "agm")
     hall.arrive("ada", "bob", "flo")
     secret.prepare(client, folder, "agm")
-    vote = hall.prepare(votes.motion("Buy?"), weighted=True, count_every_ballot=True)
+    vote = hall.prepare(votes.motion("Buy?"), weighted=True)
     hall.open(vote)
     assert all(hall.cast(vote, name, 0).is_cast for name in ("ada", "bob", "flo"))
     return hall, vote
