@@ -28,6 +28,9 @@ from quorate_client import VoterKey
 from quorate_client.backups.keys import load_identity
 from quorate_common import age
 from quorate_proto.signing.encoding import to_base64
+from quorate_record.audit.reader import read_record
+from quorate_record.audit.report import Report
+from quorate_record.formats import archive
 from quorate_record.formats.definition import format_fingerprint
 from support import second_reader
 from support.pages.scriptless_officer import DeskPage
@@ -284,6 +287,7 @@ class Invariants:
         assert not second_reader.wrong(record), (
             f"the second reader refuses the record of {election}"
         )
+        self._check_copies(election, record, fingerprint)
         if election.has_electorate:
             rest = record.replace(election.id.encode(), b"")  # a repeat's name has the first one's
             for other in world.club.elections:
@@ -292,6 +296,20 @@ class Invariants:
         if election.has_result:
             for outcome in report["outcomes"]:
                 check_text(election, outcome["sentence"], "the audit", has_votes=False)
+
+    def _check_copies(self, election, record, fingerprint):
+        """Check that members get no rare vote, and save and recount the full record of such."""
+        world = self._world
+        if not archive.is_members_copy(record):
+            read = read_record(archive.read(record), Report())
+            shows_votes = b'"tracker":' in record
+            assert not (shows_votes and read.needs_members_copy()), f"{election} shows rare votes"
+            return
+        assert b'"tracker":' not in record, f"the members' copy of {election} shows a vote"
+        file = world.kept_file(election, f"{election.progress}.full.qrecord")
+        world.installation.run("record", "fetch", election.name, "--full", "-o", file)
+        report = world.installation.run_json("audit", file, f"--fingerprint={fingerprint}")
+        assert report["recounted"] == bool(report["results"]), f"{election} is not recounted"
 
     def _check_past_minutes(self):
         """Check that minutes stay the same, whenever the members or the elections have changed."""

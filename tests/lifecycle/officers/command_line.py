@@ -303,7 +303,13 @@ class CommandLine:
     def delete(self, election):
         self._run("election", "delete", election.name, "--yes")
 
-    def resume(self, records):
+    def resume(self, records, reopened):
+        """`reopened` has elections with their members' copies, which need the key."""
+        for election, record in reopened:
+            words = self.world.passphrase_file(election)
+            options = [f"--record={record}", f"--key={self.world.kept_file(election, 'key')}"]
+            options += _flag(f"--words-from={words}", words.exists())
+            self.world.installation.run("election", "resume", election.name, *options, "--yes")
         options = [f"--record={record}" for record in records]
         self._run("election", "resume", *options, "--no-record", "--yes")
 

@@ -377,13 +377,22 @@ class Desk(CommandLine):
     def delete(self, election):
         self._manage(election, "delete")
 
-    def resume(self, records):
+    def resume(self, records, reopened):
+        """`reopened` has elections with their members' copies, which need the key."""
         files = {
             f"record-{index}": (record.name, record.read_bytes())
             for index, record in enumerate(records)
         }
+        typed = {}
+        on_hold = self.world.installation.client.list_held_elections()
+        for election, record in reopened:
+            number = on_hold.index(election.name) + 1
+            words = self.world.passphrase_file(election)
+            files[f"record-of-{number}"] = record.name, record.read_bytes()
+            files[f"key-{number}"] = "key", self.world.kept_file(election, "key").read_bytes()
+            typed[f"passphrase-{number}"] = words.read_text() if words.exists() else ""
         self._open("/restored")
-        self._send("/restored", {"no_record": "yes"}, files=files)
+        self._send("/restored", {"no_record": "yes"}, if_asked=typed, files=files)
 
     # Corrections
 

@@ -131,11 +131,19 @@ def _resume_sealed_elections(world, lost_elections):
         election for election in held if lost_elections[election.id].progress != election.progress
     ]
     world.log(f"resume {held}, with the saved records of {advanced}")
-    records = [
-        world.kept_file(election, f"{lost_elections[election.id].progress}.qrecord")
-        for election in advanced
-    ]
-    world.officer.resume(records)
+    records = []
+    reopened = []
+    for election in advanced:
+        progress = lost_elections[election.id].progress
+        record = world.kept_file(election, f"{progress}.qrecord")
+        full_record = world.kept_file(election, f"{progress}.full.qrecord")
+        needs_votes = full_record.exists() and world.sealed_stage(election) == "OPENING"
+        if needs_votes and world.kept_file(election, "key").exists():
+            world.log(f"the key opens the members' copy of {election} again")
+            reopened.append((election, record))
+        else:
+            records.append(full_record if needs_votes else record)
+    world.officer.resume(records, reopened)
     for election in advanced:
         election.stage = lost_elections[election.id].stage
         election.announced = lost_elections[election.id].announced

@@ -18,7 +18,8 @@ def announce_with_spare(world, choose):
         raise NothingToDoError
     groups = choose_groups(world, choose)
     ends = evening_of(world.now + timedelta(days=7))
-    election = draft(world, choose, "secret", groups=groups, weighted=False, ends=ends)
+    weighted = world.club.has_weights(groups)
+    election = draft(world, choose, "secret", groups=groups, weighted=weighted, ends=ends)
     election.fixed = personal_ballots(world.club.members, groups)
     if not election.can_open:
         raise NothingToDoError
