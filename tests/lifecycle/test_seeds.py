@@ -19,6 +19,7 @@ from lifecycle import (
     test_remarks,
     test_restores,
     test_sign_in,
+    test_spares,
     test_wrong_clock,
 )
 from lifecycle.machine import ABSENCE, DISTRICTS, NOMINATIONS, explore, has_bylaws, kind_of_story
@@ -108,7 +109,7 @@ def test_the_gate_takes_every_kind_of_step_and_mishap():
     scripted = {step.__name__ for step in SCRIPTED}
     assert set(" ".join(GATE.values()).split()) == KINDS - scripted
     written_steps = [*test_sign_in.STEPS, *test_absence.STEPS, *test_disclosures.BEGINNING]
-    written_steps += test_board.STEPS + test_nominations.STEPS
+    written_steps += test_board.STEPS + test_nominations.STEPS + test_spares.STEPS
     stories_with_kinds = test_restores.STORIES | test_bylaws.STORIES | test_committees.STORIES
     for steps, _ in stories_with_kinds.values():
         written_steps += steps

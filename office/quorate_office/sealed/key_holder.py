@@ -248,7 +248,7 @@ def refusal_to_open(definition: Definition, ballots: int) -> LocalError | None:
     return local_error(
         f"{definition.title}: fewer than {least} ballots were cast, so the result would reveal the "
         f"votes, and nothing was opened; annul it: {command}",
-        code=TOO_FEW_TO_OPEN,
+        code="too-few-to-open",  # as a literal, so that the catalogues find it
         name=definition.title,
         least=least,
     )

@@ -49,7 +49,7 @@ def booth(stage=SealedStage.OPEN, *, is_deleted=False, codes=""):
         codes=codes,
         meeting=None,
         groups=["members"],
-        classes=[SimpleNamespace(weight=1)],
+        class_weights={1},
         ballot_weight=lambda _number, weight: weight,
     )
     election = SimpleNamespace(

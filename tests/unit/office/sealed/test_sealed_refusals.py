@@ -267,6 +267,7 @@ def audited(monkeypatch):
     audited = Mock(turn=1, steps=[b"step"])
     audited.record.definition = DEFINITION
     audited.record.openings = {}
+    audited.record.rows = [Mock()] * 3
     audited.history.overrides = []
     monkeypatch.setattr(key_holder, "_audited", Mock(return_value=audited))
     return audited
