@@ -15,7 +15,7 @@ STORIES = {
         found(seed=20, setting=OFFLINE_VOTES, mishap="none"),
         Step("announce", seed=36, mishap="none"),
         Step("announce", seed=7, mishap="none"),
-        Step("vote", seed=1, mishap="none"),
+        Step("vote", seed=2, mishap="none"),
         Step("wrong_clock", seed=1, mishap="none"),
         Step("announce", seed=8, mishap="none"),
         Step("wind_up", seed=1, mishap="none"),

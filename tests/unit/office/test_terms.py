@@ -106,7 +106,9 @@ def test_draft_that_is_public_by_choice_stays_so(cluster):
     [("", b"", ("", "public")), ("election", b"hash", ("election", "members"))],
 )
 def test_frozen_setup_keeps_its_terms(codes, audience, access):
-    frozen = SimpleNamespace(title="agm", codes=codes, audience=audience, complaints_s=0)
+    frozen = SimpleNamespace(
+        title="agm", codes=codes, audience=audience, complaints_s=0, key_holder=""
+    )
     assert access_of(terms.settle_file(parse_election_table(SECRET), frozen)) == access
 
 
