@@ -24,7 +24,7 @@ STORIES = {
         found(seed=7, nodes=3, mishap="none"),
         Step("announce", seed=36, mishap="none"),
         Step("announce", seed=7, mishap="none"),
-        Step("vote", seed=1, mishap="none"),
+        Step("vote", seed=2, mishap="none"),
         Step("wrong_clock", seed=2, mishap="none"),
         Step("announce", seed=8, mishap="none"),
         Step("wind_up", seed=1, mishap="none"),
