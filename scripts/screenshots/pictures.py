@@ -34,7 +34,8 @@ def _save(page: Page, name: str, clip: FloatRect | None) -> None:
     path = IMAGES / f"{name}.png"
     page.screenshot(path=path, full_page=True, clip=clip, animations="disabled")
     with Image.open(path) as picture:
-        small = picture.convert("RGB").quantize()
+        # Pillow's default method merges the light grey of a page with the white of its cards.
+        small = picture.convert("RGB").quantize(method=Image.Quantize.MEDIANCUT)
     small.save(path, optimize=True)
 
 
