@@ -69,14 +69,14 @@ const page = { ...signed, voted: steps.board.rows.length, write_ins: given.revie
 await checkCount(reader, steps, JSON.stringify(page));
 return reader.findings.map(({ code }) => code);
 """
-SHOW_FORM = """async (question) => {
+SHOW_FORM = """async (question, definition) => {
   const { loadCatalogues } = await import("/ui/i18n.js");
   const { questionFieldset } = await import("/form/question.js");
   const { readVote } = await import("/form/answers.js");
   await loadCatalogues();
   const form = document.createElement("form");
   const order = [...question.choices.keys()];
-  form.append(questionFieldset(question, 0, 1, { order, withdrawn: [] }));
+  form.append(questionFieldset(question, 0, 1, { order, withdrawn: [] }, definition));
   document.body.replaceChildren(form);
   globalThis.read = () => {
     const { vote, errors } = readVote([question], new FormData(form), [[]]);
@@ -298,6 +298,16 @@ def test_the_voters_check_believes_no_review_that_the_record_lacks(booth: Booth)
     assert booth.run(CHECK_COUNT, record=reviewed, reviewed=invented) == ["result-other"]
     with pytest.raises(BoothError, match="record-unreadable"):  # its server may only be behind
         booth.run(CHECK_COUNT, record=earlier, reviewed=invented)
+
+
+def test_with_unequal_weights_the_note_says_that_a_name_can_show_the_voter(page: Page) -> None:
+    definition = {"classes": [{"weight": 1}, {"weight": 2}]}
+    page.evaluate(
+        f"(given) => ({SHOW_FORM})(...given)", [Question.from_json(ASKED).as_json(), definition]
+    )
+    expect(page.get_by_label("Another person's name")).to_have_accessible_description(
+        "A name that few voters write can show your share, and so who you are."
+    )
 
 
 def test_a_written_name_never_silently_overrules_a_tick(page: Page) -> None:

@@ -1,7 +1,8 @@
 """Who gets the votes of an election by unequal shares, on real nodes, also after a restore."""
 
+import re
 import shutil
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from functools import partial
 from itertools import count
 from pathlib import Path
@@ -10,7 +11,7 @@ from types import SimpleNamespace
 import grpc
 import pytest
 
-from quorate_client import Client, InvalidRequest, SealedStage
+from quorate_client import Client, InvalidRequest, QuorateError, SealedStage
 from quorate_client.sync import download_record
 from quorate_office.elections import manage
 from quorate_office.meetings import secret, votes
@@ -251,14 +252,41 @@ def test_desk_asks_for_the_key_of_a_members_copy_and_resumes(club, tmp_path):
     with restored(club, "closed.backup", tmp_path) as client, officer_at_desk(tmp_path) as desk:
         names = client.list_held_elections()
         number = names.index(NORTH) + 1
-        assert "the key opens them again" in desk.open("/restored")
+        form = desk.open("/restored")
+        assert "the key opens them again" in form
+        for label in ("Saved record", "Backup of the key", "Passphrase"):
+            assert re.search(rf"{label}: \W?{re.escape(NORTH)}", form)
         fields = {"name": names, "sure": "yes", "no_record": "yes"}
         files = {f"record-{number}": ("r", (club.folder / "set.qrecord").read_bytes())}
-        refusal = desk.browser.post("/restored", data=fields, files=files)
-        assert "add the backup or the spare" in refusal.text
-        assert client.list_held_elections() == names
 
+        def assert_refused(field, advice):
+            refusal = desk.browser.post("/restored", data=fields, files=files)
+            assert refusal.status_code == 422
+            assert re.search(f'href="#{field}-{number}">.*{advice}', refusal.text)
+            assert f'id="{field}-{number}"' in refusal.text
+            assert "printed sheet" not in refusal.text
+            assert client.list_held_elections() == names
+
+        assert_refused("key", "Add the backup or the spare")
+        other_key = next(file for file in club.keys.glob("*.secret") if file != club.set_key)
+        for content in (b"minutes of 2027", b"{}", other_key.read_bytes()):
+            files[f"key-{number}"] = ("k", content)
+            assert_refused("key", "not the key of")
         files[f"key-{number}"] = ("k", club.set_key.read_bytes())
+        fields[f"passphrase-{number}"] = PASSPHRASE.replace("acorn", "apple")
+        assert_refused("passphrase", "passphrase")
+
         fields[f"passphrase-{number}"] = PASSPHRASE
         desk.browser.post("/restored", data=fields, files=files).raise_for_status()
         assert_adopted(club, client, "set")
+
+
+@pytest.mark.extended
+def test_election_whose_record_is_refused_can_be_annulled_only_once_it_is_resumed(club, tmp_path):
+    with restored(club, "closed.backup", tmp_path) as client:
+        with suppress(QuorateError):
+            manage.annul(client, tmp_path, "Roof", "other votes")
+        assert not client.get_election("Roof").annulled_because
+        assert client.resume_election("Roof", record=None)
+        manage.annul(client, tmp_path, "Roof", "other votes")
+        assert client.get_election("Roof").annulled_because == "other votes"

@@ -119,8 +119,12 @@ def vote(client, name, voters):
 
 def test_desk_and_file_count_every_ballot_and_say_so(client, terminal, desk):
     assert SHARES in desk.open("/draft/new?template=motion")
-    assert "cannot be opened" not in save_at_desk(desk, "desk")
-    assert f"{KEY_HOLDER} {SHARES}" in desk.follow("See the ballot")
+    check_page = save_at_desk(desk, "desk")
+    assert "cannot be opened" not in check_page
+    assert check_page.count(SHARES) == 1
+    preview = desk.follow("See the ballot")
+    assert f"{KEY_HOLDER} {SHARES}" in preview
+    assert "More about this election" not in preview
     assert announce(client, "desk.toml") == EVERY_BALLOT
 
     printed = terminal.type("election", "announce", write("file"), "--yes")
@@ -131,6 +135,14 @@ def test_desk_and_file_count_every_ballot_and_say_so(client, terminal, desk):
     terminal.type("election", "close", "file", "--yes")
     terminal.type("election", "open", "file", "--yes")
     assert "360" in terminal.type("election", "result", "file")
+
+
+@pytest.mark.usefixtures("client")
+def test_check_page_of_a_set_says_what_shares_give_away(desk):
+    for_north = '[[questions]]\ntext = "Paint?"\nmethod = "motion"\ngroups = ["north"]\n'
+    page = desk.open(f"/secret?file={write('wards', questions=MOTION + for_north)}")
+    assert "Who gets which questions" in page
+    assert page.count(SHARES) == 1
 
 
 def test_paper_ballot_and_small_print_say_each_risk_once(client):
@@ -144,6 +156,8 @@ def test_paper_ballot_and_small_print_say_each_risk_once(client):
     for text in (paper, letter):
         assert text.count(KEY_HOLDER) == 1
         assert text.count(SHARES) == 1
+    assert "The votes may be published" in letter
+    assert "all votes" not in letter
 
 
 def test_older_draft_that_withholds_counts_every_ballot_once_it_is_saved_again(client, desk):

@@ -179,6 +179,16 @@ def test_set_has_one_spare_whose_passphrase_goes_with_the_last_part(office):
     assert not passphrase_of(office, spare)
 
 
+def test_pages_after_the_opening_name_the_spare_and_offer_it_again(office):
+    office.announce_secret_ballot("masts", "rowers")
+    set_peers(office.client, "masts", SealedStage.OPEN)
+    for query in ({"then": "invite"}, {}):
+        page = office.ada.get("/election", params={"name": "masts"} | query)
+        assert ('id="opened"' in page.text) == bool(query)
+        assert "masts.secret" in page.text
+        assert '<a href="/secret/key?name=masts">Save it again' in page.text
+
+
 def test_meetings_key_never_leaves_under_the_officers_words(office):
     office.begin_meeting("agm", "rowers")
     page = office.ada.post("/meeting/secret", data={"name": "agm"}).raise_for_status()

@@ -136,7 +136,7 @@ class _Session(Installation):
             lines = (
                 f"Save the recovery file {where}, and keep it apart from the words. With both,",
                 "anyone can read your backups and members' codes, and act as any officer or node.",
-                "They cannot open secret ballots.",
+                "Together with the spare of a key, that also opens secret ballots.",
                 "",
                 *lines,
             )

@@ -170,6 +170,7 @@ class Booth:
             withdrawn=self.election.withdrawn,
             fetch_attachment=client.get_attachment,
             weight_unit=definition.weight_unit,
+            has_secret_shares=len(definition.classes) > 1,
         )
         has_electorate = bool(definition.codes)
         if not has_electorate:
@@ -217,7 +218,9 @@ class Booth:
         if pending.definition.e != definition.e or pending.key != ballot_key:
             raise LocalError(f"{path}: the file of another ballot; name another with --ballot")
         if source.is_given:
-            paper = Paper(withdrawn=self.election.withdrawn)
+            paper = Paper(
+                withdrawn=self.election.withdrawn, has_secret_shares=len(definition.classes) > 1
+            )
             unasked = replace(source, review=False)  # the ballot is sealed already
             vote = unasked.vote(definition.questions, title=definition.title, paper=paper)
             if to_json(vote) != to_json(pending.answers):

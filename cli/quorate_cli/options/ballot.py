@@ -18,7 +18,6 @@ from quorate_cli.options.common import Settings, check_name
 from quorate_cli.output import console
 from quorate_cli.output.ballots import notice_lines
 from quorate_cli.output.outcomes import Rejected, rejected
-from quorate_cli.output.questions import WRITE_IN_NOTICE
 from quorate_cli.output.times import format_time
 from quorate_client import (
     Client,
@@ -250,7 +249,7 @@ def _parse_answers(
         console.warn("the ballot names a candidate who has withdrawn; it is counted without them")
         prompts.confirm("Cast it like this?", yes=not asks)
     if any(split_answer(answer)[1] for answer in vote):
-        console.print_note(WRITE_IN_NOTICE)
+        console.print_note(paper.write_in_notice)
     completed = paper.completed(questions, vote)
     for question, answer in zip(questions, completed, strict=True):
         if check(question, answer):  # no cumulative vote was left to reach the minimum with

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from quorate_client import ElectionDetails
 from quorate_counting import Answer, Question
 from quorate_counting.paper import complete, named_choices
+from quorate_counting.publishing.secrecy_notices import write_in_notice
 
 
 @dataclass(frozen=True, slots=True)
@@ -20,10 +21,17 @@ class Paper:
     fetch_attachment: Callable[[str], bytes] | None = None
     """Returns an attachment by its hash."""
     weight_unit: str = ""
+    has_secret_shares: bool = False
+    """Whether it is a secret ballot with unequal weights."""
     notices_seen: int = 0
     """The number of officers' notices that the voter has been shown."""
     reload: Callable[[], ElectionDetails] | None = None
     """Fetches the election again, to find notices and withdrawals that came meanwhile."""
+
+    @property
+    def write_in_notice(self) -> str:
+        """What a written name gives away."""
+        return write_in_notice(has_secret_shares=self.has_secret_shares)
 
     def withdrawn_from(self, question: Question) -> Collection[int]:
         """Return the candidates who have withdrawn from a question."""

@@ -25,7 +25,6 @@ from quorate_cli.output import console
 from quorate_cli.output.ballots import notice_lines
 from quorate_cli.output.elections import withdrawal_lines
 from quorate_cli.output.questions import (
-    WRITE_IN_NOTICE,
     detail_lines,
     explanation_lines,
     prose_lines,
@@ -153,13 +152,13 @@ def _ask_question(question: Question, title: str, paper: Paper) -> Answer:
     )
     prompt = _prompt_with_statements(displayed, paper)
     if question.counting_method.cumulative:
-        answer = _ask_cumulative_votes(displayed, prompt)
+        answer = _ask_cumulative_votes(displayed, prompt, paper.write_in_notice)
     elif question.kind == "scoring":
         answer = _ask_scores(displayed, prompt)
     elif not question.choices:
-        answer = _ask_only_names(displayed)
+        answer = _ask_only_names(displayed, paper.write_in_notice)
     elif question.write_ins:
-        answer = _ask_with_write_ins(displayed, prompt)
+        answer = _ask_with_write_ins(displayed, prompt, paper.write_in_notice)
     else:
         answer = _ask_choices(displayed, prompt)
     return _in_ballot_order(question, answer, order)
@@ -234,7 +233,7 @@ def _ask_choices(question: Question, prompt: _Prompt) -> Answer:
         console.print_note(f"{problem}; nothing was sent")
 
 
-def _ask_with_write_ins(question: Question, prompt: _Prompt) -> Answer:
+def _ask_with_write_ins(question: Question, prompt: _Prompt, notice: str) -> Answer:
     """Ask for choices, and for the names to write in, until the answer is valid.
 
     A mark asks for each name, so that a misspelt candidate never becomes a write-in.
@@ -263,23 +262,23 @@ def _ask_with_write_ins(question: Question, prompt: _Prompt) -> Answer:
         placeholders = [str(number) for number in range(name_count)]
         problem = check(question, with_written(chosen, placeholders))
         if not problem:
-            return with_written(chosen, _ask_names(name_count))
+            return with_written(chosen, _ask_names(name_count, notice))
         console.print_note(f"{problem}; nothing was sent")
 
 
-def _ask_names(count: int) -> list[str]:
+def _ask_names(count: int, notice: str) -> list[str]:
     """Ask for so many different, valid names."""
     if count:
-        console.print_note(WRITE_IN_NOTICE)
+        console.print_note(notice)
     names = list[str]()
     while len(names) < count:
         names.append(_ask_name(names))
     return names
 
 
-def _ask_only_names(question: Question) -> Answer:
+def _ask_only_names(question: Question, notice: str) -> Answer:
     """Ask for the names of a question that has nothing to choose from, until they are valid."""
-    console.print_note("No candidate is listed, so you write the name yourself.", WRITE_IN_NOTICE)
+    console.print_note("No candidate is listed, so you write the name yourself.", notice)
     while True:
         names = list[str]()
         while len(names) < question.max_write_ins and (name := _ask_name(names, may_skip=True)):
@@ -350,7 +349,7 @@ def _ask_scores(question: Question, prompt: _Prompt) -> Answer:
         console.print_note(f"{problem}; nothing was sent")
 
 
-def _ask_cumulative_votes(question: Question, prompt: _Prompt) -> Answer:
+def _ask_cumulative_votes(question: Question, prompt: _Prompt, notice: str) -> Answer:
     """Ask for every choice's votes until the answer is valid. No vote at all is a blank vote.
 
     A voter learns the names only here, so they are listed before the first vote is spent. Every
@@ -369,7 +368,10 @@ def _ask_cumulative_votes(question: Question, prompt: _Prompt) -> Answer:
         for choice in question.choices:
             votes_left = question.votes_to_spread - sum(given)
             given.append(_ask_votes(choice, votes_left, min(votes_left, question.best), prompt))
-        votes_by_name = _ask_written_votes(question, question.votes_to_spread - sum(given), prompt)
+        votes_left = question.votes_to_spread - sum(given)
+        if question.write_ins and votes_left:
+            console.print_note(notice)
+        votes_by_name = _ask_written_votes(question, votes_left, prompt)
         answer = with_written_votes(given, votes_by_name.items())
         problem = check(question, answer)
         if not problem:
@@ -380,8 +382,6 @@ def _ask_cumulative_votes(question: Question, prompt: _Prompt) -> Answer:
 def _ask_written_votes(question: Question, votes_left: int, prompt: _Prompt) -> dict[str, int]:
     """Ask for names and their votes, while the voter has votes and wants to write one in."""
     votes_by_name = dict[str, int]()
-    if question.write_ins and votes_left:
-        console.print_note(WRITE_IN_NOTICE)
     while votes_left and len(votes_by_name) < question.max_write_ins:
         name = _ask_name(votes_by_name, may_skip=True)
         if not name:

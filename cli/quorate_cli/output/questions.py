@@ -9,8 +9,6 @@ from quorate_counting.publishing.markdown import to_text
 from quorate_counting.publishing.rule_wording import describe_rules, describe_vote_limits
 from quorate_counting.questions import Question
 
-WRITE_IN_NOTICE = "The election's record shows what you write, together with your other answers."
-
 
 def prose_lines(text: str) -> list[str]:
     """Return a text in Markdown as plain lines."""

@@ -21,3 +21,10 @@ def shares_notice(gettext: Translate = untranslated, *, counts_by_weight: bool) 
         "Votes count by shares. The totals can give your vote away, and whoever recounts may see "
         "it."
     )
+
+
+def write_in_notice(gettext: Translate = untranslated, *, has_secret_shares: bool) -> str:
+    """Return what a written name gives away. `has_secret_shares`: secret, with unequal weights."""
+    if has_secret_shares:
+        return gettext("A name that few voters write can show your share, and so who you are.")
+    return gettext("The election's record shows what you write, together with your other answers.")

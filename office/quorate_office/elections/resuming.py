@@ -69,7 +69,8 @@ class Reopening:
             if members_copy.hashes_of(self.definition, votes) != hashes:
                 raise local_error(
                     f"{self.definition.title} stays on hold: its ballots hold other votes than "
-                    "were counted; keep this record as evidence, and annul the election",
+                    "were counted; keep this record as evidence, resume without it, and then annul "
+                    "the election",
                     code="restored-votes-differ",
                     name=self.definition.title,
                 )

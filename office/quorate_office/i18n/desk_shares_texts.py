@@ -60,5 +60,8 @@ REPLACED_TEXTS = {
     _("Here each paper counts once. The result is counted by {shares}."): [
         ("Here each paper counts once. The result applies the weights.")
     ],
+    _("Trustees hold the keys instead of you. Rare amounts in {shares} can still reveal votes."): [
+        ("Trustees hold the keys instead of you. Rare shares can still reveal votes.")
+    ],
 }
 """Each variant, with the English texts that it replaces."""

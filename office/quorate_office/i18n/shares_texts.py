@@ -224,5 +224,29 @@ REPLACED_TEXTS = {
             "{weight}, so it does not open."
         )
     ],
+    _("A name that few voters write can show your amount in {shares}, and so who you are."): [
+        ("A name that few voters write can show your share, and so who you are.")
+    ],
+    _(
+        "The numbers that voted, with their amounts in {shares}, and the totals. The votes may be "
+        "published too, shuffled and without numbers. No names, but anyone with the list of voters "
+        "knows your number."
+    ): [
+        (
+            "The numbers that voted, with their weights, and the totals. The votes may be "
+            "published too, shuffled and without numbers. No names, but anyone with the list of "
+            "voters knows your number."
+        )
+    ],
+    _(
+        "Your browser has not recounted the votes. Few ballots have one of the amounts in "
+        "{shares}, so members get hashes in place of the votes. Compare the record's totals with "
+        "the result page:"
+    ): [
+        (
+            "Your browser has not recounted the votes. One weight has few ballots, so members get "
+            "hashes in place of the votes. Compare the record's totals with the result page:"
+        )
+    ],
 }
 """Each variant, with the English texts that it replaces."""

@@ -146,10 +146,9 @@ def _sealed_paragraphs(
                 )
             yield Paragraph(wording("weight.title"), text)
     yield from _low_turnout_paragraphs(wording, parts or [definition])
-    published = [wording("published.text")]
-    if any(len(part.classes) > 1 for part in parts or [definition]):
-        published.append(wording("published.weights"))
-    yield Paragraph(wording("published.title"), Markup(" ").join(published))
+    has_unequal_weights = any(len(part.classes) > 1 for part in parts or [definition])
+    published = wording("published.weights" if has_unequal_weights else "published.text")
+    yield Paragraph(wording("published.title"), published)
 
 
 def _low_turnout_paragraphs(wording: Wording, parts: Sequence[Definition]) -> Iterator[Paragraph]:

@@ -427,7 +427,11 @@ TEXTS: Mapping[str, str] = {
         "counted. Then others may find out how these people voted."
     ),
     "published.title": "What is published.",
-    "published.weights": "Where votes count unequally, members may get only the totals.",
+    "published.weights": (
+        "The numbers that voted, with their weights, and the totals. The votes may be published "
+        "too, shuffled and without numbers. No names, but anyone with the list of voters knows "
+        "your number."
+    ),
     "published.text": (
         "The numbers that voted, with their weights, and all votes, shuffled and without numbers."
         " No names, but anyone with the list of voters knows your number."

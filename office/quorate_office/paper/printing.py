@@ -15,7 +15,11 @@ from markupsafe import Markup
 from quorate_client.validation import from_microseconds
 from quorate_counting.paper import offered
 from quorate_counting.publishing.rule_wording import describe_rules
-from quorate_counting.publishing.secrecy_notices import key_holder_notice, shares_notice
+from quorate_counting.publishing.secrecy_notices import (
+    key_holder_notice,
+    shares_notice,
+    write_in_notice,
+)
 from quorate_counting.publishing.sentences import Translate, display_names
 from quorate_counting.questions import Question
 from quorate_office.i18n import Edge, translations
@@ -175,6 +179,7 @@ def _render(part: str, poll: Poll, organisation: Organisation, **variables: obje
         number=format_roll_number,
         key_holder_notice=key_holder_notice,
         shares_notice=shares_notice,
+        write_in_notice=write_in_notice,
         share=share,
         time=organisation.format_time,
         end=partial(organisation.format_time, edge=Edge.ENDED),

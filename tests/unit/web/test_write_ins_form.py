@@ -73,6 +73,9 @@ def test_typed_names_are_shown_again_as_text_with_the_notice():
     assert page.count('name="q0.w"') == 2
     assert 'value="&#34;&gt;&lt;b&gt;"' in page
     assert "record shows what you write, together with your other answers." in page
+    by_shares = macros.fieldsets([paper._replace(has_secret_shares=True) for paper in papers])
+    assert "can show your share" in by_shares
+    assert "record shows" not in by_shares
 
 
 SPREAD = ask(method="cumulative", seats=3, max_per_candidate=2)

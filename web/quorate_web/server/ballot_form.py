@@ -50,6 +50,8 @@ class BallotQuestion(NamedTuple):
     weight_unit: str = ""
     has_buttons: bool = False
     """Whether each answer is a button that leads to the review, which saves a tap."""
+    has_secret_shares: bool = False
+    """Whether it previews a secret ballot with unequal weights."""
 
     @property
     def instructions(self) -> list[Text]:

@@ -67,7 +67,7 @@ DELETED = (
 )
 ONLY_MEMBERS_COPY = (
     lazy("This site has only the members' copy of the record"),
-    lazy("An auditor can ask the election officers for the full record."),
+    lazy("An auditor can ask the election officers or their operator for the full record."),
 )
 OUTDATED_PAGE = (
     lazy("This page is too old to read the record"),

@@ -133,13 +133,14 @@ function problem(error) {
 }
 
 /** Return the questions. `prefix` keeps their ids apart from those of the holder's other ballots. */
-function fieldsets({ questions, weight_unit }, orders, prefix, yourAnswer) {
+function fieldsets(definition, orders, prefix, yourAnswer) {
+  const { questions } = definition;
   const files = fetchAttachments(questions);
   return questions.flatMap((question, number) => {
     const offer = { order: orders[number], withdrawn: [], files, restore: () => {} };
     const isWorded = questions.length === 1;
     const shown = isWorded ? { ...question, text: yourAnswer, description: "" } : question;
-    const fieldset = questionFieldset(shown, number, questions.length, offer, weight_unit);
+    const fieldset = questionFieldset(shown, number, questions.length, offer, definition);
     fieldset.querySelector("legend").classList.toggle("hidden", isWorded);
     for (const name of ["id", "for", "aria-describedby"]) {
       for (const each of [fieldset, ...fieldset.querySelectorAll(`[${name}]`)]) {

@@ -381,6 +381,17 @@ def test_names_are_written_in_only_after_their_mark(
     assert shown in capsys.readouterr().err
 
 
+def test_secret_ballot_by_shares_says_that_a_written_name_can_show_the_voter(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    type_in(monkeypatch, "w", "Zoe", "yes")
+    question = board_question("plurality", write_ins=True, seats=1)
+    ballot_prompts.fill_in([question], title="", paper=ballot_prompts.Paper(has_secret_shares=True))
+    shown = capsys.readouterr().err
+    assert "can show your share" in shown
+    assert "record shows" not in shown
+
+
 def test_name_can_be_written_in_after_every_candidate_has_withdrawn(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

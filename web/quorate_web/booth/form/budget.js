@@ -33,8 +33,9 @@ export function cumulativeInstructions(question, choices) {
  * @param {Question} question
  * @param {string} field
  * @param {{choice: number, label: Node[], about: Node | null}[]} rows
+ * @param {boolean} hasUnequalWeights
  */
-export function cumulativeFields(question, field, rows) {
+export function cumulativeFields(question, field, rows, hasUnequalWeights) {
   const votes = votesToSpread(question);
   const bounds = { min: 0, max: maxScoreOf(question), step: 1 };
   const fields = rows.map(({ choice, label, about }) => {
@@ -42,7 +43,7 @@ export function cumulativeFields(question, field, rows) {
     const input = make("input", { id: name, name, type: "number", ...bounds, inputmode: "numeric", placeholder: "0" });
     return make("div", { class: "score" }, make("label", { for: name }, label), input, about);
   });
-  const writeIns = question.write_ins ? [writeInFields(question, field, false)] : [];
+  const writeIns = question.write_ins ? [writeInFields(question, field, false, hasUnequalWeights)] : [];
   return budgetBox(votes, [...fields, ...writeIns], () => ({
     left: _("Votes left: %(left)s of %(votes)s", { left: "#", votes }),
     over: _("Too many votes: %(used)s of %(votes)s", { used: "#", votes }),

@@ -23,9 +23,9 @@ import { SOMEBODY_ELSE, writeInFields } from "./write_ins.js";
  * @param {number} count of all questions
  * @param {{order: number[], withdrawn: number[], files: import("../api/attachments.js").Files,
  *   restore: () => void}} offer `restore` shows the question again with all candidates
- * @param {string} [weightUnit] the definition's
+ * @param {{weight_unit?: string, classes?: unknown[]}} [definition]
  */
-export function questionFieldset(defined, number, count, { order, withdrawn, files, restore }, weightUnit = "") {
+export function questionFieldset(defined, number, count, { order, withdrawn, files, restore }, { weight_unit = "", classes = [] } = {}) {
   const question = offered(defined, withdrawn);
   const rows = order
     .filter((choice) => !withdrawn.includes(choice))
@@ -42,8 +42,8 @@ export function questionFieldset(defined, number, count, { order, withdrawn, fil
     question.description && prose(question.description),
     make("p", { class: "hint", id: `how-${number}` }, how),
     withdrawn.length > 0 && withdrawals(question, withdrawn, restore),
-    controls(question, `q${number}`, rows),
-    rules(question, weightUnit),
+    controls(question, `q${number}`, rows, classes.length > 1),
+    rules(question, weight_unit),
   );
 }
 
@@ -139,24 +139,24 @@ const INSTRUCTIONS = {
   },
 };
 
-/** @param {Question} question @param {string} field @param {Row[]} rows */
-function controls(question, field, rows) {
-  if (isCumulative(question)) return cumulativeFields(question, field, rows);
-  const fields = CONTROLS[kindOf(question)](question, field, rows);
+/** @param {Question} question @param {string} field @param {Row[]} rows @param {boolean} hasUnequalWeights */
+function controls(question, field, rows, hasUnequalWeights) {
+  if (isCumulative(question)) return cumulativeFields(question, field, rows, hasUnequalWeights);
+  const fields = CONTROLS[kindOf(question)](question, field, rows, hasUnequalWeights);
   return limitsYes(question, rows.length) ? withYesLimit(question, fields) : fields;
 }
 
 const YES_NO_ABSTAIN = [2, 0, 1];
 
-/** @type {Record<string, (question: Question, field: string, rows: Row[]) => Node | Node[]>} */
+/** @type {Record<string, (question: Question, field: string, rows: Row[], hasUnequalWeights: boolean) => Node | Node[]>} */
 const CONTROLS = {
-  choosing(question, field, rows) {
+  choosing(question, field, rows, hasUnequalWeights) {
     const type = question.max === 1 ? "radio" : "checkbox";
     const option = (/** @type {string | number} */ value, /** @type {Node[]} */ label) =>
       make("label", {}, make("input", { type, name: field, value }), label);
     const otherLabel = () => (candidatesOf(question).length ? _("Somebody else") : _("This person:"));
     const somebodyElse = type === "radio" && option(SOMEBODY_ELSE, [live(otherLabel)]);
-    const writeIns = question.write_ins && writeInFields(question, field, somebodyElse);
+    const writeIns = question.write_ins && writeInFields(question, field, somebodyElse, hasUnequalWeights);
     const list = make(
       "ul",
       { class: "choices" },

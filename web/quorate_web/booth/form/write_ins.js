@@ -26,8 +26,9 @@ const TEXT_FIELD = {
  * @param {Question} question
  * @param {string} field
  * @param {Node | false} radioButton "Somebody else", if voters choose one
+ * @param {boolean} hasUnequalWeights
  */
-export function writeInFields(question, field, radioButton) {
+export function writeInFields(question, field, radioButton, hasUnequalWeights) {
   const count = maxWriteIns(question);
   const noticeId = `written-${field}`;
   const box = make("div", { class: "write-ins" });
@@ -36,7 +37,11 @@ export function writeInFields(question, field, radioButton) {
     const nameField = make("label", {}, live(label), make("input", { ...TEXT_FIELD, name: `${field}.w`, "aria-describedby": noticeId }));
     box.append(isCumulative(question) ? make("div", { class: "score" }, nameField, votesField(question, field, label)) : nameField);
   }
-  const notice = live(() => _("The election's record shows what you write, together with your other answers."));
+  const notice = live(() =>
+    hasUnequalWeights
+      ? _("A name that few voters write can show your share, and so who you are.")
+      : _("The election's record shows what you write, together with your other answers."),
+  );
   box.append(make("p", { class: "hint", id: noticeId }, notice));
   const entry = radioButton ? make("li", {}, radioButton, box) : box;
   offerWriteIns(box);

@@ -36,7 +36,7 @@ export function showBallot(visit, orders) {
       whole.focus();
     };
     const offer = { order: orders[number], withdrawn: withdrawn[number], files, restore };
-    const shown = questionFieldset(questions[number], number, questions.length, offer, definition.weight_unit);
+    const shown = questionFieldset(questions[number], number, questions.length, offer, definition);
     return shown;
   };
   const form = make(

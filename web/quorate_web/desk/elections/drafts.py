@@ -4,6 +4,7 @@ Each form carries the hash of the draft that its page showed. So an officer neve
 deletes a draft that a colleague has changed in the meantime.
 """
 
+from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from urllib.parse import urlencode
@@ -122,6 +123,18 @@ async def discard(ctx: DeskContext) -> Response:
 
     result = await ctx.desk.run(discard_draft)
     return ctx.after_action(result, lambda: redirect("/"))
+
+
+async def count_holders(ctx: DeskContext, definition: Definition) -> Counter[int]:
+    """Return how many members have each weight, or nothing if the ballot uses no weights."""
+    if not definition.uses_weights:
+        return Counter()
+    counts = await ctx.desk.members(lambda directory: directory.count_signed(unsigned_too=True))
+    holders_by_weight = Counter[int]()
+    for (group, weight), members in counts.items():
+        if group in definition.groups:
+            holders_by_weight[weight] += members
+    return holders_by_weight
 
 
 async def count_groups(ctx: DeskContext) -> dict[str, int]:

@@ -47,6 +47,7 @@ from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import Decision
 from quorate_web.desk.elections.code_count import CodeCountCard, code_count_card
 from quorate_web.desk.elections.election_form import usual_end
+from quorate_web.desk.elections.key_backup import backup_name
 from quorate_web.desk.elections.progress import progress_page
 from quorate_web.desk.elections.register import number_of
 from quorate_web.desk.elections.relay_state import progress_of, relay_of, trustee_page_hash
@@ -157,6 +158,8 @@ class ElectionPage(Page):
     closing_warnings: Sequence[Text]
     early_deadline: datetime | None
     """The deadline for paper ballots if voting ended now."""
+    spare_file: str
+    """The name of the spare's file, if this desk has a kept key."""
 
     # While a secret ballot is opened
     key: KeyState | None
@@ -238,9 +241,11 @@ async def _show(
     if election_set is not None and election_set.unannounced:
         return await _show_interrupted(ctx, election_set, error)
     status = await read_status(ctx, name)
+    key = await asyncio.to_thread(_key_state, ctx.desk.folder, status, election_set)
+    spare_file = backup_name(name) if key and key.is_kept and not key.is_missing else ""
     is_just_announced = ctx.query("then") == "invite"
     if is_just_announced and status.next_step == "invite" and not ctx.desk.sign_in_with:
-        return redirect("/mail", election=name, opened=status.state)
+        return redirect("/mail", election=name, opened=status.state, spare=spare_file)
 
     details = status.details
     election = details.election
@@ -282,7 +287,8 @@ async def _show(
         zone=ctx.form.value("zone") or ctx.zone,
         closing_warnings=await _closing_warnings(ctx, status),
         early_deadline=paper_deadline_after_closing(details),
-        key=await asyncio.to_thread(_key_state, ctx.desk.folder, status, election_set),
+        key=key,
+        spare_file=spare_file,
         progress=await progress_of(ctx.desk, relay),
         setup_file=relay.setup.file.name if relay else "",
         has_mail_account=ctx.desk.organisation.mail.is_set_up,

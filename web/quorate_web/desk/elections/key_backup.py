@@ -75,9 +75,14 @@ async def send_backup(  # noqa: PLR0913 - the key, and the page that asked for i
             back=back,
         )
         return document_response(sheet)
-    file_name = file_for(Path(), title).with_suffix(".secret").name
+    file_name = backup_name(title)
     headers = {"Content-Disposition": f"attachment; filename*=UTF-8''{quote(file_name)}"}
     return Response(key_file.written, media_type="application/octet-stream", headers=headers)
+
+
+def backup_name(title: str) -> str:
+    """Return the name of the file in which a key's backup or spare is saved."""
+    return file_for(Path(), title).with_suffix(".secret").name
 
 
 async def _is_spare(ctx: DeskContext, key: ElectionKey | None) -> bool:

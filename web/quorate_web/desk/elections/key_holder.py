@@ -42,7 +42,12 @@ from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.sharing import share_for_kept_key
 from quorate_record.trustees.keystore import KeyFile
 from quorate_web.desk.elections import progress, sealed
-from quorate_web.desk.elections.drafts import count_groups, groups_left_out, read_file_voters
+from quorate_web.desk.elections.drafts import (
+    count_groups,
+    count_holders,
+    groups_left_out,
+    read_file_voters,
+)
 from quorate_web.desk.elections.election_page import show_error
 from quorate_web.desk.elections.key_backup import (
     NO_PASSPHRASE,
@@ -108,6 +113,7 @@ class SecretDraftPage(Page):
     districts: SetSummary | None
     voters: int | None
     named: Sequence[Member]
+    has_unequal_weights: bool
     warnings: Sequence[Text]
     preflight: Card | None
     problem: Text | None
@@ -185,6 +191,7 @@ async def _show_draft(
     summary_id = review.summary_id
     groups = written.definition.groups
     named, _ = await read_file_voters(ctx, setup, written)  # an error is the review's problem too
+    weights = {member.weight for member in named} or await count_holders(ctx, written.definition)
     page = SecretDraftPage(
         file=file,
         definition=written.definition,
@@ -193,6 +200,7 @@ async def _show_draft(
         districts=review.districts,
         voters=review.voters,
         named=named,
+        has_unequal_weights=written.definition.uses_weights and len(weights) > 1,
         left_out=groups_left_out(await count_groups(ctx), written.definition),
         warnings=[error_text(warning) for warning in review.warnings],
         preflight=await check_before_opening(ctx, groups, _draft_url(file), is_secret=True),

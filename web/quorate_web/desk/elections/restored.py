@@ -14,12 +14,15 @@ from typing import NamedTuple
 
 from starlette.responses import Response
 
-from quorate_client import Client, MeetingState, MeetingSummary
+from quorate_client import Client, LocalError, MeetingState, MeetingSummary
+from quorate_common.messages import Message, message_of
 from quorate_office.elections import repeating, restores
-from quorate_office.elections.resuming import find_reopening
+from quorate_office.elections.resuming import Reopening, find_reopening
 from quorate_office.sealed import restored
+from quorate_office.sealed.election_key import read_backup
 from quorate_record.formats import archive
-from quorate_web.desk.fields import FieldError, format_timestamp
+from quorate_web.desk.fields import FieldError, FormError, format_timestamp
+from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.form import FormFields
 from quorate_web.server.i18n import lazy
@@ -102,23 +105,56 @@ async def resume(ctx: DeskContext) -> Response:
     if not confirmed(ctx):
         error = lazy("Confirm that the old servers are gone for good.")
         return await _show_page(ctx, [FieldError("sure", error)])
-    for name, content in records.items():
-        if archive.is_members_copy(content):
-            records[name] = await ctx.desk.run(partial(_with_votes, ctx, name, content))
+    try:
+        for name, content in records.items():
+            if archive.is_members_copy(content):
+                records[name] = await ctx.desk.run(partial(_with_votes, ctx, name, content))
+    except FormError as failure:
+        return await _show_page(ctx, failure.errors)
     result = await ctx.desk.run(lambda client: restored.resume(client, names, records))
     next_page = redirect("/election", name=names[0]) if len(names) == 1 else redirect("/")
     return ctx.after_action(result, lambda: next_page)
 
 
 def _with_votes(ctx: DeskContext, name: str, copy: bytes, client: Client) -> bytes:
-    """Return the full record of a members' copy, if the nodes need it and the key gives it."""
+    """Return the full record of a members' copy, if the nodes need it. Raises FormError."""
     reopening = find_reopening(client, ctx.desk.folder, name)
     if reopening is None:
         return copy
     number = ctx.form.values("name").index(name) + 1
     upload = ctx.files.get(f"key-{number}")
     backup = b"" if upload is None else upload.content
-    return reopening.full_record(copy, backup, ctx.form.text(f"passphrase-{number}"))
+    try:
+        if backup:
+            read_backup(backup)  # this form takes no printed sheet
+        return reopening.full_record(copy, backup, ctx.form.text(f"passphrase-{number}"))
+    except LocalError as error:
+        raise FormError(_field_error(error, reopening, number)) from None
+
+
+def _field_error(error: LocalError, reopening: Reopening, number: int) -> FieldError:
+    """Return why an election's votes were not opened, at the field that can put it right."""
+    message = message_of(error)
+    code = message.code if isinstance(message, Message) else ""
+    name = reopening.definition.title
+    if code == "passphrase-wrong" and reopening.may_need_words:
+        return FieldError(f"passphrase-{number}", describe_error(error))
+    if code == "restored-needs-key":
+        text = lazy(
+            "The record of %(name)s lacks the votes. Add the backup or the spare of its key.",
+            name=name,
+        )
+        return FieldError(f"key-{number}", text)
+    if code in {"backup-invalid", "backup-foreign", "passphrase-wrong"}:
+        text = lazy(
+            "This is not the key of %(name)s. Choose its file, whose name ends in .secret.",
+            name=name,
+        )
+        return FieldError(f"key-{number}", text)
+    if code == "record-invalid":
+        text = lazy("The record of %(name)s does not pass the audit. Use another copy.", name=name)
+        return FieldError(f"record-{number}", text)
+    return FieldError(f"record-{number}", describe_error(error))
 
 
 def _key_fields(folder: Path, names: Sequence[str], client: Client) -> dict[str, KeyFields]:

@@ -5,7 +5,6 @@ nothing is cast.
 """
 
 import asyncio
-from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
@@ -27,6 +26,7 @@ from quorate_office.sealed.election_files import FILE_SUFFIX, load_setup
 from quorate_proto.v1.election_pb2 import Election
 from quorate_record.anonymity import is_rare_weight
 from quorate_web.desk.elections.attachments import long_statements
+from quorate_web.desk.elections.drafts import count_holders
 from quorate_web.desk.elections.set_summary import (
     SetSummary,
     part_source,
@@ -168,14 +168,19 @@ async def cast(ctx: DeskContext) -> Response:
 async def _show_ballot(ctx: DeskContext, name: str, errors: Sequence[AnswerError] = ()) -> Response:
     ballot = await _find_ballot(ctx, name)
     definition = ballot.definition
-    holders_by_weight = await _count_holders(ctx, definition)
+    holders_by_weight = await count_holders(ctx, definition)
     voters = holders_by_weight.total()
+    has_unequal_weights = len(holders_by_weight) > 1
+    has_secret_shares = ballot.is_sealed and has_unequal_weights
     election = Election(name=name)
     election.end_time.FromMicroseconds(definition.ends_us)
     page = TrialBallotPage(
         name=name,
         now=TrialElection(definition, election),
-        asked=lay_out(definition, name),
+        asked=[
+            question._replace(has_secret_shares=has_secret_shares)
+            for question in lay_out(definition, name)
+        ],
         statements=await long_statements(ctx, definition),
         filled=ctx.filled,
         errors=errors,
@@ -183,7 +188,7 @@ async def _show_ballot(ctx: DeskContext, name: str, errors: Sequence[AnswerError
             is_rare_weight(holders, voters) for holders in holders_by_weight.values()
         ),
         is_sealed=ballot.is_sealed,
-        secrecy_notices=_secrecy_notices(ballot, has_unequal_weights=len(holders_by_weight) > 1),
+        secrecy_notices=_secrecy_notices(ballot, has_unequal_weights=has_unequal_weights),
         preview=ballot.desk_url,
     )
     return _render_as_for_voters(ctx, page, 422 if errors else 200)
@@ -198,18 +203,6 @@ def _secrecy_notices(
     if ballot.is_sealed and has_unequal_weights:
         notices.append(partial(shares_notice, counts_by_weight=ballot.definition.counts_by_weight))
     return notices
-
-
-async def _count_holders(ctx: DeskContext, definition: Definition) -> Counter[int]:
-    """Return how many members have each weight, or nothing if the ballot uses no weights."""
-    if not definition.uses_weights:
-        return Counter()
-    counts = await ctx.desk.members(lambda directory: directory.count_signed(unsigned_too=True))
-    holders_by_weight = Counter[int]()
-    for (group, weight), members in counts.items():
-        if group in definition.groups:
-            holders_by_weight[weight] += members
-    return holders_by_weight
 
 
 def _render_as_for_voters(ctx: DeskContext, page: Page, status: int = 200) -> Response:

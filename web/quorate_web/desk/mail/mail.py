@@ -292,9 +292,12 @@ async def _show(
 
     is_first_step = topic.kind == Kind.INVITATION and not (is_editing or _parameter(ctx, "kind"))
     if is_first_step and plan.to_send and not topic.has_account and ctx.may("/settings/mail"):
-        opened = ctx.query("opened")
         return redirect(
-            "/settings/mail", election=name, opened=opened, language=ctx.chosen_language
+            "/settings/mail",
+            election=name,
+            opened=ctx.query("opened"),
+            spare=ctx.query("spare"),
+            language=ctx.chosen_language,
         )
     is_real_invitation = topic.kind == Kind.INVITATION and not topic.is_practice
     page = WritePage(
