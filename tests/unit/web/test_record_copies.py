@@ -59,7 +59,7 @@ def test_new_pages_links_and_programs_get_the_members_copy_from_the_cache(site, 
 def test_the_site_refuses_to_give_the_full_record(site):
     refusal = site.get(f"{RECORD}&copy=full")
     assert refusal.status_code == 400
-    assert "ask the election officers for the full record" in refusal.text
+    assert "ask the election officers or their operator for the full record" in refusal.text
 
 
 def test_an_older_page_is_told_to_reload(site):
