@@ -252,9 +252,9 @@ def test_invitations_lead_to_the_meeting_and_carry_its_fingerprint(run, cluster)
     assert f"{SITE}/small-print?name=autumn#t=" in text_of(mail)
     with web_app(Profile.load(cluster.folder)) as site:
         member = Visitor(site, "", run.codes["Member 07"])
-        assert "Secret votes are opened by" not in member.get("/small-print?name=autumn").text
+        assert "could find out your vote" not in member.get("/small-print?name=autumn").text
         member.press(member.get("/?meeting=autumn"), "Go to the meeting", member.letter)
-        assert "Secret votes are opened by" in member.get("/small-print?name=autumn").text
+        assert "could find out your vote" in member.get("/small-print?name=autumn").text
 
 
 def test_tellers_keep_their_links_and_must_make_keys_first(run):
