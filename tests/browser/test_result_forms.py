@@ -98,6 +98,7 @@ def page(request, chromium, publication):
         given = {"publication": publication, "questions": sections(publication, name=isolated)}
         given |= {"election": None, "election_hash": "", "restored": None, "remarks": []}
         given |= {"session": None, "is_form": False, "path": "/result", "asked_for": {}}
+        given |= {"is_members_copy": False}
         page.set_content(Renderer(Settings(cluster=BOOTH)).render("result.html", "en", given))
         page.add_style_tag(path=BOOTH / "style.css")
         page.add_style_tag(path=ROOT / "counting/quorate_counting/publishing/templates/result.css")

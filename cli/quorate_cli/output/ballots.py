@@ -9,6 +9,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from datetime import UTC
 from pathlib import Path
+from textwrap import wrap
 
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line, with_names
@@ -192,7 +193,12 @@ def _weight_lines(definition: Definition, weight: int) -> Iterator[str]:
     else:
         yield "  Every ballot counts once."
     if len(definition.classes) > 1:
-        yield f"  {shares_notice(counts_by_weight=definition.counts_by_weight)}"
+        yield from _indented(shares_notice(counts_by_weight=definition.counts_by_weight))
+
+
+def _indented(notice: str) -> list[str]:
+    """Return a notice in the lines of the introduction, which fit a terminal of 80 columns."""
+    return wrap(notice, 80, initial_indent="  ", subsequent_indent="  ")
 
 
 def _format_holders(definition: Definition, weight: int) -> str:
@@ -210,7 +216,7 @@ def _trustee_lines(definition: Definition) -> Iterator[str]:
     """Yield who opens the ballots, and how many of them together could break secrecy."""
     names = [trustee.name for trustee in definition.trustees]
     if definition.key_holder:
-        yield f"  {key_holder_notice()}"
+        yield from _indented(key_holder_notice())
         return
     if len(names) == 1:
         yield f"  {names[0]} alone opens the ballots, and could see who voted what."

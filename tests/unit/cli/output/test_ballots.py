@@ -25,18 +25,22 @@ def test_introduction_says_that_weight_counts_only_for_weighted_questions(weight
     assert sentence in next(introduction(definition, 4, Path("board.ballot")))
 
 
+def introduction_text(definition, weight):
+    return " ".join(line.strip() for line in introduction(definition, weight, Path("board.ballot")))
+
+
 @pytest.mark.parametrize("small", ["accept", "withhold"])
 def test_voter_is_told_what_unequal_shares_give_away(small):
     definition = replace(Definition.read(trust.member("definition.json")), small=small, min_cast=3)
     told = "Votes count by shares. The totals can give your vote away, and whoever recounts may"
-    assert told in " ".join(introduction(definition, 3, Path("board.ballot")))
+    assert told in introduction_text(definition, 3)
     equal = replace(definition, classes=definition.classes[:1])
-    assert told not in " ".join(introduction(equal, 1, Path("board.ballot")))
+    assert told not in introduction_text(equal, 1)
 
 
 def test_voter_is_told_who_could_find_out_a_vote_with_a_key_holder():
     definition = Definition.read(trust.member("definition.json"))
     held = replace(definition, key_holder="officer", small="accept", min_cast=3)
-    text = " ".join(introduction(held, 3, Path("board.ballot")))
+    text = introduction_text(held, 3)
     assert "an officer or whoever runs the servers could find out your vote." in text
     assert "If fewer than 3 ballots are cast, none is opened" in text
