@@ -3,6 +3,7 @@
 import re
 import shutil
 from contextlib import contextmanager, suppress
+from datetime import UTC, datetime
 from functools import partial
 from itertools import count
 from pathlib import Path
@@ -19,6 +20,7 @@ from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.csv_import import Entry
 from quorate_office.roll.plan import Plan
 from quorate_office.sealed import key_holder
+from quorate_operations.pki.issue import issue_officer
 from quorate_operations.recovery.recover import restore
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.record_pb2 import FetchRecordRequest
@@ -163,6 +165,11 @@ def test_officers_program_that_names_no_copy_gets_the_full_record(club):
         parts = RecordServiceStub(channel).FetchRecord(FetchRecordRequest(election=election_hash))
         content = b"".join(part.data for part in parts)
     assert content == download_record(club.client, election_hash, full=True)
+
+
+def test_operator_alone_can_fetch_the_full_record(club, terminal):
+    folder = issue_officer(club.cluster.folder, "operator", "Olga", datetime.now(UTC))
+    assert terminal.ask("--cluster", str(folder), "record", "fetch", "Roof", "--full")["full"]
 
 
 def test_commands_give_single_votes_only_to_an_officer(club, terminal, monkeypatch):
