@@ -16,6 +16,7 @@ from quorate_client import LocalError, SealedStage, acting_for
 from quorate_client.backups.archive import read_archive
 from quorate_client.backups.keys import load_identity
 from quorate_office import sharing
+from quorate_office.election_sets import standing_names
 from quorate_office.elections import manage
 from quorate_office.jobs.keys import KeySweeper
 from quorate_office.meetings import meeting_key, secret, votes
@@ -129,6 +130,9 @@ def hand_in_spare(office, name, spare):
 def count(office, name, asked=(), **answers):
     assert fields_of(election_page(office, name), "/secret/open") == list(asked)
     office.ada.post("/secret/open", data={"name": name, **answers}).raise_for_status()
+    # On a busy machine, the desk answers with a page of progress, and counts on.
+    for part in standing_names(office.client, name):
+        set_peers(office.client, part, SealedStage.PROVISIONAL)
 
 
 def yes_votes(office, name):
