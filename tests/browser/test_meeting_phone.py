@@ -452,5 +452,5 @@ def test_a_secret_vote_has_the_organisations_word_for_shares(
         site.office(lambda client: secret.open_secret_vote(client, tmp_path, meeting.name, vote))
         window = Window(chromium, owner.site_url)
         follow_link(window.page, meeting, owner, charter.fingerprint.replace("-", ""))
-        expect(window.page.locator(".ballot")).to_contain_text("the same amount in tantièmes")
+        expect(window.page.locator(".ballot")).to_contain_text("Votes count by tantièmes")
         window.context.close()

@@ -390,12 +390,14 @@ def test_a_phone_checks_between_votes_and_keeps_its_alarm(chromium, council, tmp
         return council.office(lambda client: step(client, tmp_path, meeting.name, *vote))
 
     chair(secret.prepare)
-    meeting.admit(holder, council.someone(), council.someone())
+    neighbour = council.someone()
+    meeting.admit(holder, neighbour, council.someone())
     meeting.give_proxy(away, holder)
     window, held = Window(chromium, holder.site_url, viewport=SMALL), []
     page = window.open(f"/?{urlencode({'link': 1, 'meeting': meeting.name})}#code={holder.code}")
     vote = meeting.prepare(secret=True, weighted=True, count_every_ballot=True)
     chair(secret.open_secret_vote, vote)
+    meeting.vote_yes_in_secret(vote, neighbour, tmp_path)  # fewer than 3 ballots stay unopened
     for at, choice in enumerate(("Yes", "No")):
         ballot = page.locator(".ballot").nth(at)
         ballot.get_by_label(choice, exact=True).check()
@@ -425,9 +427,21 @@ def test_a_phone_checks_between_votes_and_keeps_its_alarm(chromium, council, tmp
     expect(page.get_by_role("alert")).to_contain_text("Tell the chair now.")
 
 
+def open_with_two_ballots(meeting, voters, folder):
+    """Open a secret vote in which one more ballot reaches the 3 that a count needs."""
+    name = meeting.prepare(secret=True, weighted=True, count_every_ballot=True)
+    meeting.council.office(
+        lambda client: secret.open_secret_vote(client, folder, meeting.name, name)
+    )
+    for voter in voters:
+        meeting.vote_yes_in_secret(name, voter, folder)
+    return name
+
+
 @pytest.mark.extended
 def test_earlier_checks_outlast_a_reload(chromium, council, tmp_path, monkeypatch):
-    meeting, member, partner = Assembly(council), council.someone(), council.someone()
+    meeting = Assembly(council)
+    member, partner, *neighbours = (council.someone() for _ in range(4))
     window = Window(chromium, member.site_url, viewport=SMALL)
     page, link = window.page, f"/?{urlencode({'link': 1, 'meeting': meeting.name})}#code="
     alarms, checks = page.locator("#alarms"), page.locator("#checks")
@@ -436,8 +450,7 @@ def test_earlier_checks_outlast_a_reload(chromium, council, tmp_path, monkeypatc
         return council.office(lambda client: step(client, tmp_path, meeting.name, *vote))
 
     def vote(choice):
-        name = meeting.prepare(secret=True, weighted=True, count_every_ballot=True)
-        chair(secret.open_secret_vote, name)
+        name = open_with_two_ballots(meeting, neighbours, tmp_path)
         page.get_by_label(choice, exact=True).check()
         page.locator(".ballot").get_by_role("button").click()
         page.get_by_text("The secret ballot is cast.").wait_for()
@@ -446,7 +459,7 @@ def test_earlier_checks_outlast_a_reload(chromium, council, tmp_path, monkeypatc
 
     monkeypatch.setattr(decrypt, "open_layer", replacing)
     chair(secret.prepare)
-    meeting.admit(member, partner, council.someone())
+    meeting.admit(member, partner, *neighbours)
     window.open(link + member.code)
     vote("Yes")
     page.get_by_text(COUNTED).wait_for()

@@ -3,9 +3,11 @@
 import json
 import secrets
 from contextlib import closing
+from pathlib import Path
 from typing import Any, Self
 from urllib.parse import urlencode, urlsplit
 
+from quorate_client import VoterKey
 from quorate_counting import Question
 from quorate_office.meetings.votes import motion
 from quorate_record.meetings import MeetingTerms, VoteDraft
@@ -64,6 +66,18 @@ class Assembly:
         vote = self.prepare(question, **terms)
         assert self.council.office(lambda client: client.open_vote(self.name, vote))
         return vote
+
+    def vote_yes_in_secret(self, vote: str, member: Visitor, folder: Path) -> None:
+        """Cast a member's secret ballot without a browser. `folder` gets the ballot's file."""
+
+        def cast(client):
+            election = client.get_sealed_election(vote, e=client.get_election(vote).sealed)
+            voter = VoterKey.from_code(member.name, member.code, client.get_roll_head().cluster)
+            file = folder / f"{secrets.token_hex(8)}.ballot"
+            client.seal_vote(election, [[0]], file, by=voter)
+            return client.cast_sealed(file)
+
+        assert self.council.office(cast).is_cast
 
 
 class Stream:
