@@ -23,7 +23,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from quorate_client import Client, LocalError, Meeting, SealedTerms, WrittenElection
+from quorate_client import Client, LocalError, Meeting, WrittenElection
 from quorate_client.errors import local_error
 from quorate_common.messages import Message
 from quorate_common.sample_members import GROUP, is_practice
@@ -39,7 +39,6 @@ from quorate_counting.rules import Quorum
 from quorate_office.election_toml import usual_complaints
 from quorate_office.roll.voter_counts import count_voters, count_weights
 from quorate_record.formats.definition import Definition as SealedDefinition
-from quorate_record.formats.meeting_vote import MIN_BALLOTS
 from quorate_record.meetings import MeetingTerms, VoteDraft
 
 USUAL_CODES = ELECTION_CODES
@@ -122,18 +121,8 @@ def inherit(client: Client, folder: Path | None, written: WrittenElection) -> Wr
     written = replace(written, definition=definition)
     if written.sealed is not None:
         sealed = replace(written.sealed, late_roll=False, reissues=None)
-        return replace(written, sealed=_without_usual_limits(sealed))
+        return replace(written, sealed=sealed)
     return settle(client, folder, written) if is_ordinary else written
-
-
-def _without_usual_limits(terms: SealedTerms) -> SealedTerms:
-    """Leave a key holder's rules on rare weights open again, so that they follow the new voters."""
-    usual = SealedTerms.held_by_officer()
-    if terms.key_holder and terms.small == "withhold":
-        terms = replace(terms, small=usual.small)
-    if terms.key_holder and terms.min_class == MIN_BALLOTS:
-        terms = replace(terms, min_class=usual.min_class)
-    return terms
 
 
 def _keeps_course_rules(client: Client, folder: Path | None, definition: Definition) -> bool:

@@ -2,16 +2,16 @@
 
 import json
 from contextlib import contextmanager
-from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
 
 from quorate_cli.main import main
-from quorate_client import Client, SealedStage, SealedTerms
+from quorate_client import Client, SealedStage
 from quorate_office.election_sets import find_set
 from quorate_office.election_toml import read_election_file
+from quorate_office.elections.runoff import inherited_terms
 from quorate_office.letters.mailing import LetterElection
 from quorate_office.letters.small_print import small_print
 from quorate_office.letters.wording import Wording
@@ -22,7 +22,6 @@ from quorate_office.roll.credentials import open_codes
 from quorate_office.sealed import announcing
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.sealed.setups import find_sealed
-from quorate_office.terms import inherit
 from quorate_replication.storage.data_dir import BOOTSTRAP_MARKER
 from support.clubs.districts import Union
 from support.clubs.electorates import codes_of
@@ -108,12 +107,12 @@ def announce(client, file):
     return definition.small, definition.min_class
 
 
-def vote(client, name, voters):
+def vote(client, name, voters, choice=0):
     codes = codes_of(client, Path(), name)
     for voter in voters:
         file = Path(f"{name}.{voter}")
         by = client.voter_by_code(code=codes[voter])
-        client.seal_vote(client.get_sealed_election(name), [[0]], file, by=by)
+        client.seal_vote(client.get_sealed_election(name), [[choice]], file, by=by)
         assert client.cast_sealed(file).is_cast
 
 
@@ -200,11 +199,26 @@ def test_district_with_too_few_ballots_does_not_hold_up_the_next(client, termina
     assert find_sealed(client, south).stage == SealedStage.PROVISIONAL
 
 
-def test_repeat_of_an_election_with_the_older_limits_follows_the_weights(client):
-    written = read_election_file(Path(write("first")))
-    older = replace(written.sealed, small="withhold", min_class=3)
-    repeat = inherit(client, Path(), replace(written, sealed=older))
-    assert repeat.sealed == SealedTerms.held_by_officer()
+def test_repeat_of_an_election_among_equal_weights_follows_the_new_weights(client):
+    file = Path(write("heads"))
+    file.write_text(file.read_text().replace("weighted = true", "weighted = false"))
+    assert announce(client, file) == ("withhold", 3)
+    repeat = inherited_terms(find_sealed(client, "heads").definition)
+    assert (repeat.small, repeat.min_class) == ("", 0)
+
+
+def test_runoff_keeps_rare_weights_secret_if_its_first_round_did(client, terminal):
+    question = '[[questions]]\ntext = "Who?"\nchoices = ["Ann", "Ben", "Cy"]\n'
+    question += 'majority = { more_than = "1/2" }\n'
+    file = write("first", 'small = "withhold"\nmin_class = 1\nmin_cast = 1\n', question)
+    terminal.type("election", "announce", file, "--yes")
+    for choice, voter in enumerate(["Ada", "Bob", "Cyd"]):
+        vote(client, "first", [voter], choice)
+    terminal.type("election", "close", "first", "--yes")
+    terminal.type("election", "open", "first", "--yes")
+    terminal.type("election", "confirm", "first", "--yes")
+    terminal.type("election", "runoff", "first", "--for", "3d", "--output", "second.toml")
+    assert read_election_file(Path("second.toml")).sealed.small == "withhold"
 
 
 def test_cluster_at_format_9_keeps_the_question_and_the_limits(tmp_path, monkeypatch, terminal):

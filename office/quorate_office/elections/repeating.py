@@ -30,7 +30,7 @@ from quorate_counting.questions import Question
 from quorate_office.election_sets import election_or_set, find_set
 from quorate_office.election_toml import format_election_file
 from quorate_office.elections import drafting, manage
-from quorate_office.elections.runoff import sealed_terms
+from quorate_office.elections.runoff import inherited_terms
 from quorate_office.elections.set_drafts import join_definitions
 from quorate_office.i18n import LANGUAGES
 from quorate_office.letters.wording import Wording
@@ -130,7 +130,7 @@ def hold_again(client: Client, folder: Path, name: str) -> Repeat:
     text = wording.plain("repeat.text", title=first_title)
     with MailQueue.open(folder) as queue:
         queue.set_words(repeat.name, Kind.INVITATION, subject[:MAX_SUBJECT_CHARS], text)
-    terms = None if sealed is None else sealed_terms(sealed.definition)
+    terms = None if sealed is None else inherited_terms(sealed.definition)
     _save(client, folder, inherit(client, folder, replace(written, name=repeat.name, sealed=terms)))
     return repeat
 

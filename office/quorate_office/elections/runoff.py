@@ -24,6 +24,7 @@ from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.letters.wording import Wording
 from quorate_office.refusal import require_reviewed
 from quorate_record.formats.definition import Definition as SealedDefinition
+from quorate_record.formats.meeting_vote import MIN_BALLOTS
 
 
 def needs_runoff(publication: Publication) -> bool:
@@ -99,7 +100,7 @@ def plan_runoff(  # noqa: PLR0913 - what an officer may choose
     terms = None
     if sealed is not None:
         definition = _with_sealed_settings(replace(definition, title=name), sealed.definition)
-        terms = sealed_terms(sealed.definition)
+        terms = inherited_terms(sealed.definition)
     try:
         Definition.from_json(definition.as_json())  # validates it
     except DefinitionError as error:
@@ -132,6 +133,24 @@ def questions_to_repeat(publication: Publication) -> tuple[Question, ...]:
         standing = [choice for choice in question.candidates if choice not in result.withdrawn]
         questions.append(with_candidates(question, standing or question.candidates))
     return tuple(questions)
+
+
+def inherited_terms(first: SealedDefinition) -> SealedTerms:
+    """Return the settings of a sealed election's run-off or repeat.
+
+    Among equal weights, a key holder has chosen no rule for rare ones. That rule is left open
+    again, since the new voters' weights may differ.
+    """
+    terms = sealed_terms(first)
+    has_several_weights = len(first.classes) > 1
+    if has_several_weights or not first.key_holder:
+        return terms
+    usual = SealedTerms.held_by_officer()
+    if terms.small == "withhold":
+        terms = replace(terms, small=usual.small)
+    if terms.min_class == MIN_BALLOTS:
+        terms = replace(terms, min_class=usual.min_class)
+    return terms
 
 
 def sealed_terms(definition: SealedDefinition) -> SealedTerms:
