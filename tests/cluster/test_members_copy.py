@@ -186,9 +186,21 @@ def test_commands_give_single_votes_only_to_an_officer(club, terminal, monkeypat
         shutil.copy(club.cluster.folder / file, "member")
     monkeypatch.setenv("QUORATE_READ_TOKEN", to_base64(club.client.get_read_token("Roof")))
     member = ("--cluster", "member")
-    assert not terminal.ask(*member, "record", "fetch", "Roof")["full"]
+    assert not terminal.ask(*member, "record", "fetch", "Roof", "-o", "copy.qrecord")["full"]
     for words in (("record", "fetch", "--full"), ("election", "result", "--format", "abif")):
         assert "ask an officer" in terminal.type(*member, *words, "Roof", exit_code=NOT_ALLOWED)
+
+
+def test_members_copy_does_not_replace_an_auditors_full_record(club, terminal):
+    fetch = ("--cluster", str(club.cluster.folder), "record", "fetch", "Roof")
+    terminal.type(*fetch, "--full")
+    full = Path("Roof.qrecord").read_bytes()
+
+    assert "choose another name" in terminal.type(*fetch, exit_code=LOCAL_ERROR)
+    assert Path("Roof.qrecord").read_bytes() == full
+    assert terminal.ask(*fetch, "--full")["full"]
+    for _ in range(2):  # one members' copy replaces another
+        assert not terminal.ask(*fetch, "--output", "copy.qrecord")["full"]
 
 
 @pytest.mark.extended

@@ -20,7 +20,7 @@ from quorate_client.files.io import write_file, writing
 from quorate_common.files.reading import MIB
 from quorate_common.files.writing import is_stream
 
-_HEAD_BYTES = 4 * MIB
+HEAD_BYTES = 4 * MIB
 """How much of a file is searched. A result's table has its mark at the end."""
 
 
@@ -71,13 +71,21 @@ TRUSTEE_PAGE = FileKind("the trustee's page", (rb"<!doctype html>.*?<title>Trust
 SERVER_BUNDLE = FileKind("a machine's bundle", (rb"quorate-web/ca\.pem\0",))
 
 
+def read_head(path: Path) -> bytes:
+    """Return the beginning of the file that writing to `path` would replace. Raises LocalError."""
+    with writing(path):
+        if is_stream(path) or not path.exists():
+            return b""
+        with path.open("rb") as file:
+            return file.read(HEAD_BYTES)
+
+
 def check_output(path: Path, kind: FileKind | None = None) -> None:
     """Raise LocalError unless a file of this kind may be written to `path` (rules 1 and 2)."""
     with writing(path):
         if is_stream(path) or not path.exists():
             return
-        with path.open("rb") as file:
-            head = file.read(_HEAD_BYTES)
+        head = read_head(path)
         if not head or (kind is not None and kind.matches(head)):
             if not os.access(path, os.W_OK):  # a rename would replace it all the same
                 raise PermissionError(errno.EACCES, os.strerror(errno.EACCES))

@@ -210,7 +210,8 @@ class SealedVotingApi(RollApi):
 
         Args:
             e: the election hash, 32 bytes.
-            file: written atomically, with mode 0600. It replaces only another record.
+            file: written atomically, with mode 0600. It replaces only another record, and a
+                members' copy never replaces a full record.
             full: where a weight is rare, the record is the members' copy, with hashes in place of
                 the opened votes. This asks for the votes, which a recount needs. It then raises
                 PermissionDenied without an officer's certificate.

@@ -21,7 +21,7 @@ from quorate_client.files.io import (
     write_file,
     writing,
 )
-from quorate_client.files.output import RECORD, check_output
+from quorate_client.files.output import HEAD_BYTES, RECORD, check_output, read_head
 from quorate_client.transport.streams import InvalidResponse
 from quorate_proto.v1.record_pb2 import FetchRecordRequest, FetchRecordResponse
 from quorate_proto.v1.sealed_pb2 import CastSealedBallotRequest
@@ -109,13 +109,15 @@ class RecordWriter(Download):
     """A context manager that writes a record atomically.
 
     `e` is the election hash. `request` always asks for the bytes that are still missing. Raises
-    LocalError if `path` cannot be written, or is a file of another kind.
+    LocalError if `path` cannot be written, or is a file of another kind. A members' copy never
+    replaces a full record, which its owner may be unable to fetch again.
     """
 
     def __init__(self, path: Path, e: bytes) -> None:
         self.request = FetchRecordRequest(election=e)
         self._expected_bytes = 0  # the record's size according to the node
         self._hash = sha256()  # of the bytes written so far
+        self._head = b""  # the first of those bytes, with the table of contents
         check_output(path, RECORD)
         super().__init__(path)
 
@@ -129,6 +131,8 @@ class RecordWriter(Download):
 
         self._write(part.data)
         self._hash.update(part.data)
+        if len(self._head) < HEAD_BYTES:
+            self._head += part.data
         self.request.offset += len(part.data)
         if self.request.offset < self._expected_bytes:
             return False
@@ -141,6 +145,11 @@ class RecordWriter(Download):
 
     def finish(self) -> int:
         """Sync the file, rename it into place and return its size. Raises LocalError."""
+        if archive.lacks_votes_of(self._head, read_head(self._path)):
+            raise LocalError(
+                f"{self._path}: is the full record, and the members' copy would replace its votes; "
+                "choose another name, or fetch the full record again"
+            )
         self._commit()
         return self._expected_bytes
 
@@ -156,6 +165,7 @@ class RecordWriter(Download):
         self.request.sha256 = b""
         self._expected_bytes = 0
         self._hash = sha256()
+        self._head = b""
         super()._restart()
 
 

@@ -297,11 +297,26 @@ def read(archive: bytes | memoryview) -> dict[str, bytes]:
 
 def is_members_copy(archive: bytes) -> bool:
     """Return whether an archive's table of contents lists hashes. It checks nothing else."""
+    return bool(hashes_in(_listed_layer_files(archive)))
+
+
+def lacks_votes_of(archive: bytes, other: bytes) -> bool:
+    """Return whether an archive has hashes in place of a list that `other` has.
+
+    It reads only the tables of contents, so the beginning of each archive is enough.
+    """
+    replaced = {list_name(*place) for place in hashes_in(_listed_layer_files(archive))}
+    return not replaced.isdisjoint(_listed_layer_files(other))
+
+
+def _listed_layer_files(archive: bytes) -> list[str]:
+    """Return the names of the layers' files in an archive's table of contents, unchecked."""
     try:
         _, size = _read_header(archive[:_BLOCK_BYTES], 0)
     except ArchiveError:
-        return False
-    return b'.hashes"' in archive[_BLOCK_BYTES : _BLOCK_BYTES + size]
+        return []
+    contents = archive[_BLOCK_BYTES : _BLOCK_BYTES + size].decode("ascii", "replace")
+    return [match[0] for match in _LAYER_FILE.finditer(contents)]
 
 
 def _read_header(written: bytes, offset: int) -> tuple[str, int]:
