@@ -16,7 +16,7 @@ from urllib.parse import urlencode, urljoin, urlsplit
 
 from http2_client import Http2Server
 from quorate_client import VoterKey
-from quorate_office.browser_disguise import decode
+from quorate_office.checks.browser_disguise import decode
 from quorate_operations.demo.http_client import Exchange
 from quorate_proto.signing.codes import derive_lookup, read_code
 from quorate_proto.signing.encoding import from_base64, to_base64

@@ -21,7 +21,7 @@ from pathlib import Path
 from quorate_client import LocalError
 from quorate_client.files.io import read_file
 from quorate_common.files.reading import MIB
-from quorate_office.cluster_choice import KEY_FILE
+from quorate_office.folder.cluster_choice import KEY_FILE
 from quorate_office.roll.credentials import CODES_FILE, CodeList
 from quorate_office.store.database import STORE_FILE, Store
 from quorate_office.store.documents import Documents, is_sealed

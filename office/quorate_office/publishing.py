@@ -1,6 +1,6 @@
 """Prepares a finished election's results and ballots for publication.
 
-`results.py` fetches the results, and `quorate_counting.publishing` renders them as JSON, CSV or
+`results/` fetches the results, and `quorate_counting.publishing` renders them as JSON, CSV or
 HTML. `write_certificate` writes the document that officers sign. `write_ballots` exports the
 ballots for other counting programs, if the definition allows it.
 """
@@ -35,7 +35,6 @@ from quorate_counting.questions import Question
 from quorate_counting.result import Result
 from quorate_counting.slate import Slate
 from quorate_counting.write_ins import answer_with_votes, reviewed_votes
-from quorate_office.accepted_names import accepted_names
 from quorate_office.i18n import (
     SOURCE_LANGUAGE,
     USUAL_CONVENTIONS,
@@ -44,10 +43,9 @@ from quorate_office.i18n import (
     format_time,
     translations,
 )
-from quorate_office.named_votes import describe_roll_call
-from quorate_office.paper_tellers import tellers_of
 from quorate_office.refusal import require_reviewed
-from quorate_office.results import (
+from quorate_office.results.accepted_names import accepted_names
+from quorate_office.results.fetching import (
     certificate_times,
     describe_irregularities,
     describe_sealed,
@@ -55,7 +53,9 @@ from quorate_office.results import (
     find_publication,
     read_publication,
 )
-from quorate_office.roll_call import RollCall
+from quorate_office.results.named_votes import describe_roll_call
+from quorate_office.results.roll_call import RollCall
+from quorate_office.results.tellers import tellers_of
 from quorate_proto.signing.encoding import FieldReader, from_json, to_base64
 from quorate_record.audit.audit import audit
 from quorate_record.audit.reader import Record

@@ -31,7 +31,7 @@ from quorate_common import age
 from quorate_common.address import is_ipv6, is_local_url, parse_address
 from quorate_common.files.staging import PRIVATE_FOLDER
 from quorate_common.logs import once_a_minute
-from quorate_office.cluster_choice import KEY_FILE, using_cluster
+from quorate_office.folder.cluster_choice import KEY_FILE, using_cluster
 from quorate_office.organisation.settings import Organisation, change_settings
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.credentials import CODES_FILE, CodeList

@@ -22,7 +22,7 @@ from cryptography import x509
 
 from quorate_client import LocalError
 from quorate_client.files.io import read_file
-from quorate_office.lan import is_lan_address
+from quorate_office.network.lan import is_lan_address
 from quorate_operations.hostnames import is_loopback, parse_ip, validate_host
 
 if sys.platform != "win32":  # its command line imports this module for the help

@@ -23,9 +23,9 @@ from quorate_client import LocalError, NotDone, QuorateError, event_loop
 from quorate_client.files.io import write_file
 from quorate_client.profile import BACKUP_KEY, BACKUP_RECIPIENT
 from quorate_common.address import is_local_url, parse_address
-from quorate_office.folder_pins import pinning, pins_of
-from quorate_office.lan import LAN_URL_FILE, lan_url
-from quorate_office.portal import RUNNING_FILE
+from quorate_office.accounts.portal import RUNNING_FILE
+from quorate_office.folder.pins import pinning, pins_of
+from quorate_office.network.lan import LAN_URL_FILE, lan_url
 from quorate_operations.backups.keys import ensure_backup_key
 from quorate_operations.backups.off_site import KeepsVersionsError, check_target
 from quorate_operations.backups.schedule import Schedule

@@ -24,8 +24,8 @@ from quorate_client.files.io import read_file, write_file
 from quorate_common.address import format_address, is_local_url, parse_address
 from quorate_common.files.parsing import decode_text, parse_toml
 from quorate_common.files.staging import PRIVATE_FOLDER
-from quorate_office.lan import LAN_URL_FILE
 from quorate_office.letters.mailing import parse_root_url
+from quorate_office.network.lan import LAN_URL_FILE
 from quorate_office.organisation.settings import FILE_NAME as ORGANISATION
 from quorate_office.organisation.settings import Organisation, change_settings
 from quorate_operations.backups.desk import DESK

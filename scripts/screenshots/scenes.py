@@ -8,10 +8,10 @@ from urllib.parse import parse_qs, urlsplit
 from playwright.sync_api import Page, ViewportSize
 
 from quorate_client import Client
-from quorate_office.nomination_records import Source, SourceKind
-from quorate_office.nominations.calls import LiveCall
-from quorate_office.nominations.proposals import find_member, propose
-from quorate_office.portal import RUNNING_FILE
+from quorate_office.accounts.portal import RUNNING_FILE
+from quorate_office.nominating.calls import LiveCall
+from quorate_office.nominating.proposals import find_member, propose
+from quorate_office.nominations.records import Source, SourceKind
 from quorate_office.roll.credentials import codes_in
 from quorate_office.roll.directory import Directory
 from quorate_operations.recovery.recover import restore

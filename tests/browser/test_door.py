@@ -11,7 +11,7 @@ from quorate_client import Client
 from quorate_office.accounts.address import invitation_link
 from quorate_office.accounts.store import AccountStore
 from quorate_office.meetings.codes import creating
-from quorate_office.qr_code import qr_svg
+from quorate_office.printing.qr_code import qr_svg
 from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.credentials import open_codes
 from quorate_office.roll.csv_import import Entry

@@ -5,7 +5,7 @@ import re
 import pytest
 from playwright.sync_api import Browser
 
-from quorate_office.page_check import fetch_page
+from quorate_office.checks.page_check import fetch_page
 from support.browsers.booth_server import Site, serving
 from support.pages.chromium import FULL_BROWSER
 

@@ -9,7 +9,8 @@ import pytest
 
 from quorate_cli.main import main
 from quorate_client import Client, LocalError
-from quorate_office import capacity, sharing
+from quorate_office import sharing
+from quorate_office.elections import capacity
 from quorate_office.mail import Delivery, Kind, Mailer, Request, State, queue
 from quorate_office.mail.runs import Runs
 from quorate_office.organisation.mail_account import MailAccount

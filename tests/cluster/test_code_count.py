@@ -9,9 +9,10 @@ import pytest
 
 from quorate_counting.publishing.code_count import NoCount
 from quorate_counting.questions import Question
-from quorate_office import code_count, sharing
+from quorate_office import sharing
 from quorate_office.folder_backup import backup_files
 from quorate_office.organisation.settings import change_settings
+from quorate_office.results import code_count
 from quorate_office.store.database import Store
 from quorate_record.meetings import VoteDraft
 from support.nodes.cluster import LocalCluster, eventually

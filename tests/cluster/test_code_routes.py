@@ -16,7 +16,7 @@ from starlette.routing import Mount, Route
 from starlette.testclient import TestClient
 
 from quorate_office import sharing
-from quorate_office.disclosures import ANY_ELECTION, LASTING
+from quorate_office.accounts.disclosures import ANY_ELECTION, LASTING
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.electorates.announced import open_electorates
 from quorate_office.roll.electorates.secret import derive_code, require_secret

@@ -13,7 +13,7 @@ import pytest
 from quorate_client import Client, ElectionState, GetResultsOutcome, Profile, QuorateError
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
-from quorate_office.roll_call import read_roll_call
+from quorate_office.results.roll_call import read_roll_call
 from quorate_operations.recovery.inspect import survey
 from quorate_operations.recovery.recover import recover_cluster, restore
 from support.browsers.web_app import web_app

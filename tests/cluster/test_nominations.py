@@ -25,8 +25,8 @@ from quorate_office.folder_backup import backup_files
 from quorate_office.jobs.nominations import NominationJob
 from quorate_office.meetings import votes
 from quorate_office.meetings.codes import creating, follow_members
-from quorate_office.nomination_records import Records, Source, SourceKind, find_call, read_calls
-from quorate_office.nominations import answers, ballots, calls, filling
+from quorate_office.nominating import answers, ballots, calls, filling
+from quorate_office.nominations.records import Records, Source, SourceKind, find_call, read_calls
 from quorate_office.roll.credentials import codes_in
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.languages import set_language

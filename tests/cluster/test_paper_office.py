@@ -15,8 +15,8 @@ from quorate_office.mail import Kind, Mailer, Request
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
 from quorate_office.paper import Poll, counting, marking, notices, sheet
-from quorate_office.paper_tellers import tellers_of
 from quorate_office.refusal import Refused
+from quorate_office.results.tellers import tellers_of
 from quorate_record.offline_votes import SALT_BYTES, PaperStack
 from support.browsers.qr_codes import seen_in
 from support.clubs import paper_club as club

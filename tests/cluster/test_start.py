@@ -15,8 +15,8 @@ from urllib.parse import quote
 import httpx2
 import pytest
 
+from quorate_office.accounts.portal import portal_address
 from quorate_office.organisation.settings import Organisation, store_logo
-from quorate_office.portal import portal_address
 from quorate_operations.processes.process_table import running_nodes, running_web_servers
 from quorate_operations.supervisor import shut_down
 from quorate_operations.workspace import PORT_COUNT

@@ -12,7 +12,7 @@ import pytest
 from quorate_cli.main import main
 from quorate_cli.options import prompts
 from quorate_client import Client
-from quorate_office.results import find_publication
+from quorate_office.results.fetching import find_publication
 from support.clubs.electorates import codes_of
 from support.nodes.cluster import LocalCluster
 from support.pages.scriptless_officer import officer_at_desk

@@ -18,7 +18,7 @@ from hypothesis import HealthCheck, example, given, settings
 from hypothesis import strategies as st
 
 from quorate_office import sharing
-from quorate_office.cluster_choice import KEY_FILE
+from quorate_office.folder.cluster_choice import KEY_FILE
 from quorate_office.mail import dispatch
 from quorate_office.mail.carrier import Carrier
 from quorate_office.mail.deliveries import FAILED, Delivery, Kind, SingleKind, State, new_token
@@ -28,7 +28,7 @@ from quorate_office.mail.message import Mail
 from quorate_office.mail.queue import DAY_S, MailQueue
 from quorate_office.mail.replies import Attempt, Outcome
 from quorate_office.mail.singles import Single, post, read_single_mail, send_again
-from quorate_office.nomination_records import MAIL_PREFIX
+from quorate_office.nominations.records import MAIL_PREFIX
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
 from quorate_office.store.replication.connection import connection_of

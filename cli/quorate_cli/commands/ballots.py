@@ -23,7 +23,8 @@ from quorate_cli.output.progress import count_progress
 from quorate_client import LocalError, NotDone, Unknown, VoterKey
 from quorate_client.files.output import check_output, write_output
 from quorate_client.sealed.files import read_sealed_ballot
-from quorate_office.bundle import (
+from quorate_office.bundles.casting import cast_bundle
+from quorate_office.bundles.files import (
     MAX_BUNDLE_BYTES,
     BundleLog,
     Line,
@@ -32,7 +33,6 @@ from quorate_office.bundle import (
     open_bundle_log,
     read_bundle,
 )
-from quorate_office.bundle_casting import cast_bundle
 
 _COUNTED_OUTCOMES = {"COUNTED", "ACCEPTED"}  # of a plain and of a sealed ballot
 

@@ -29,7 +29,7 @@ from quorate_client.files.output import check_output, write_output
 from quorate_common.address import MAX_PORT
 from quorate_common.process import replace_process
 from quorate_office.accounts.address import invitation_link, parse_public_url
-from quorate_office.cluster_choice import KEY_FILE
+from quorate_office.folder.cluster_choice import KEY_FILE
 from quorate_operations import packaged
 from quorate_operations.processes.process_table import desk_command, hosted_desk_command
 

@@ -16,15 +16,15 @@ from quorate_cli.output import console
 from quorate_cli.output.console import command_line
 from quorate_client import Client, LocalError, NotFound
 from quorate_client.files.output import TRUSTEE_PAGE, write_output
-from quorate_office.checks.voting_site import LIBRARY_MISSING
-from quorate_office.letters.mailing import parse_site_url
-from quorate_office.page_check import (
+from quorate_office.checks.page_check import (
     ServedPage,
     fetch_page,
     folder_manifest,
     installed_manifest,
     installed_trustee_page,
 )
+from quorate_office.checks.voting_site import LIBRARY_MISSING
+from quorate_office.letters.mailing import parse_site_url
 from quorate_proto.signing.encoding import digest
 from quorate_record.audit.layers import election_history
 from quorate_record.formats.booth_manifest import differences, hash_of, read_manifest

@@ -36,8 +36,8 @@ from quorate_client.validation import (
     parse_duration,
     parse_time,
 )
-from quorate_office.cluster_choice import KEY_FILE, using_cluster
-from quorate_office.folder_pins import pinning
+from quorate_office.folder.cluster_choice import KEY_FILE, using_cluster
+from quorate_office.folder.pins import pinning
 from quorate_record.formats.definition import parse_fingerprint
 from quorate_record.voters.numbers import parse_voter_number
 

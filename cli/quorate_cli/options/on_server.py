@@ -17,7 +17,7 @@ from pathlib import Path
 from quorate_cli.options.common import DEFAULT_FOLDER, Settings
 from quorate_cli.options.root import CLUSTER_VARIABLE
 from quorate_client import LocalError
-from quorate_office.cluster_choice import using_cluster
+from quorate_office.folder.cluster_choice import using_cluster
 from quorate_operations import packaged
 from quorate_operations.cluster_folder import PROFILE
 

@@ -9,8 +9,8 @@ from quorate_cli.options import prompts
 from quorate_cli.output import console
 from quorate_client import LocalError
 from quorate_common.files.parsing import parse_json
-from quorate_office.elections.spellings import Decisions, Spelling, WrittenQuestion, find_problems
-from quorate_office.write_in_review import DecisionsById, Review
+from quorate_office.write_ins.review import DecisionsById, Review
+from quorate_office.write_ins.spellings import Decisions, Spelling, WrittenQuestion, find_problems
 
 _AS_WRITTEN = "+"
 _INVALID = "-"

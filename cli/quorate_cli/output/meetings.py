@@ -9,11 +9,11 @@ from quorate_counting.definition import ELECTION_CODES, LASTING_CODES, MEMBERS, 
 from quorate_counting.publishing.rule_wording import describe_quorum
 from quorate_counting.rules import Presence
 from quorate_counting.shares import WeightUnit
-from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.letters.mailing import LetterElection
 from quorate_office.meetings import weighting
 from quorate_office.meetings.attendance import Attendee
 from quorate_office.roll.directory import Member
+from quorate_office.votes.agenda_numbers import vote_numbers
 from quorate_record.formats.charter import has_tellers
 
 _CODES = {"": "", ELECTION_CODES: "for this meeting only", LASTING_CODES: "lasting"}

@@ -4,8 +4,8 @@ from collections.abc import Iterator
 
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sentences import format_weight, untranslated
-from quorate_office.answer_lines import answer_line
-from quorate_office.roll_call import Entry, RollCall
+from quorate_office.results.answer_lines import answer_line
+from quorate_office.results.roll_call import Entry, RollCall
 
 
 def roll_call_lines(roll_call: RollCall, publication: Publication) -> Iterator[str]:

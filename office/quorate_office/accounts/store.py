@@ -22,7 +22,7 @@ from pydantic import TypeAdapter, ValidationError
 
 from quorate_client.errors import LocalError
 from quorate_office.accounts.model import LINK_EVENTS, Accounts, EventKind
-from quorate_office.folder_pins import FolderDisplacedError
+from quorate_office.folder.pins import FolderDisplacedError
 from quorate_office.store.database import Store
 from quorate_office.store.documents import Documents
 from quorate_office.store.replication.errors import (

@@ -17,11 +17,11 @@ from http import HTTPStatus
 from urllib.parse import urljoin, urlsplit
 
 from quorate_common.messages import Message
-from quorate_office import http_client
 from quorate_office.checks.cluster_header import CLUSTER_HEADER
 from quorate_office.checks.connections import describe_failure, is_exempt
-from quorate_office.http_client import ProtocolError, Response, TlsFactory
-from quorate_office.tls import system_context, unverified_context
+from quorate_office.network import http_client
+from quorate_office.network.http_client import ProtocolError, Response, TlsFactory
+from quorate_office.network.tls import system_context, unverified_context
 from quorate_record.formats.booth_manifest import PATH, TWEETNACL
 
 NO_NODE = "it answers, but reaches no node that takes ballots"

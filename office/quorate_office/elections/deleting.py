@@ -10,7 +10,7 @@ from quorate_common.messages import Message
 from quorate_counting.questions import attachments_of
 from quorate_office.election_sets import find_undivided, for_each_part, require_announced
 from quorate_office.election_toml.details import delete_attachments
-from quorate_office.nomination_records import SourceKind, find_call, forget_call
+from quorate_office.nominations.records import SourceKind, find_call, forget_call
 from quorate_office.refusal import Refused, describe_awaited_paper
 from quorate_office.roll.credentials import codes_in
 from quorate_office.roll.electorates.upkeep import delete_spent_secrets

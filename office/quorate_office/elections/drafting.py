@@ -26,7 +26,6 @@ from quorate_common.sample_members import GROUP
 from quorate_counting.definition import LASTING_CODES, Definition
 from quorate_counting.questions import attachments_of
 from quorate_office import terms
-from quorate_office.code_count import begin_count
 from quorate_office.election_toml import (
     Table,
     read_attachment,
@@ -35,10 +34,11 @@ from quorate_office.election_toml import (
     write_attachments,
 )
 from quorate_office.elections.refusals import EndPassedError
-from quorate_office.nomination_checks import require_nominees
-from quorate_office.nomination_records import Source, SourceKind, forget_call
-from quorate_office.paper_tellers import register_paper
+from quorate_office.nominations.checks import require_nominees
+from quorate_office.nominations.records import Source, SourceKind, forget_call
 from quorate_office.refusal import Refused
+from quorate_office.results.code_count import begin_count
+from quorate_office.results.tellers import register_paper
 from quorate_office.roll import intents, named_voters
 from quorate_office.roll.credentials import CodeList, codes_in
 from quorate_office.roll.directory import Directory, Member

@@ -28,11 +28,11 @@ from quorate_client.errors import local_error
 from quorate_client.sealed.definition import build_definition
 from quorate_counting.definition import ELECTION_CODES, Definition
 from quorate_counting.questions import Question, attachments_of
-from quorate_office.code_count import begin_count
 from quorate_office.election_toml import read_attachment, write_attachments
 from quorate_office.elections import drafting, set_drafts
-from quorate_office.lan import require_https
-from quorate_office.paper_tellers import register_paper
+from quorate_office.network.lan import require_https
+from quorate_office.results.code_count import begin_count
+from quorate_office.results.tellers import register_paper
 from quorate_office.roll import intents
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.electorates import writing

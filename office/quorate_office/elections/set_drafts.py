@@ -16,13 +16,13 @@ from quorate_client.sealed.definition import ClusterFacts, VoterCounts, build_de
 from quorate_common.messages import Message, message_of
 from quorate_counting.definition import MAX_TITLE_BYTES, Definition
 from quorate_counting.display import quoted
-from quorate_office.capacity import capacity_warnings
 from quorate_office.election_sets import about_part, require_announced
+from quorate_office.elections.capacity import capacity_warnings
 from quorate_office.elections.drafting import draft_or_empty
 from quorate_office.elections.runoff import sealed_terms
 from quorate_office.letters.wording import Wording
-from quorate_office.nomination_checks import draft_warnings
-from quorate_office.nomination_records import Source, SourceKind
+from quorate_office.nominations.checks import draft_warnings
+from quorate_office.nominations.records import Source, SourceKind
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory

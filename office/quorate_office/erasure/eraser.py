@@ -33,7 +33,7 @@ from quorate_office.erasure.own_files import OwnFiles, Traces, read_people
 from quorate_office.mail.ledger import only_sender
 from quorate_office.meetings.guests import all_guests
 from quorate_office.meetings.proxy_requests import forget_holder
-from quorate_office.nomination_records import forget_nominee
+from quorate_office.nominations.records import forget_nominee
 from quorate_office.roll.cards import leave_meetings
 from quorate_office.roll.credentials import lock_code_list, open_codes
 from quorate_office.roll.members import remove_member

@@ -5,7 +5,7 @@ from functools import partial
 from pathlib import Path
 
 from quorate_client import LocalError
-from quorate_office.folder_pins import pins_of
+from quorate_office.folder.pins import pins_of
 from quorate_office.jobs.runner import Runner
 from quorate_office.sealed.election_key import FOLDER as KEY_FOLDER
 from quorate_office.store.database import STORE_FILE, Store, check_in_place

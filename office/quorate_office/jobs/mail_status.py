@@ -21,7 +21,7 @@ from quorate_office.mail.printed import count_due_letters, count_letters
 from quorate_office.mail.queue import MailQueue, by_category
 from quorate_office.mail.runs import Runs
 from quorate_office.mail.singles import SingleMail, read_single_mail
-from quorate_office.nomination_records import MAIL_PREFIX
+from quorate_office.nominations.records import MAIL_PREFIX
 from quorate_office.organisation.settings import Organisation
 from quorate_proto.v1.election_pb2 import Election
 

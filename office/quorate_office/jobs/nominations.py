@@ -8,6 +8,7 @@ from pathlib import Path
 from quorate_client import Client, LocalError, NotFound
 from quorate_common.messages import message_of
 from quorate_office import sharing
+from quorate_office.accounts.portal import portal_address
 from quorate_office.jobs.runner import Runner
 from quorate_office.mail import Batch, Mail, Mailer
 from quorate_office.mail.dispatch import Source
@@ -15,11 +16,10 @@ from quorate_office.mail.ledger import TRANSIENT, BusyError, only_sender
 from quorate_office.mail.packing import make_room
 from quorate_office.mail.queue import Delivery, Kind, MailQueue
 from quorate_office.mail.runs import Runs
-from quorate_office.nomination_records import Call, read_calls
-from quorate_office.nominations import mailing
-from quorate_office.nominations.calls import LiveCall, follow_ballot
-from quorate_office.nominations.notices import Notice, address_of, news_by_login
-from quorate_office.portal import portal_address
+from quorate_office.nominating import mailing
+from quorate_office.nominating.calls import LiveCall, follow_ballot
+from quorate_office.nominating.notices import Notice, address_of, news_by_login
+from quorate_office.nominations.records import Call, read_calls
 from quorate_office.roll.credentials import open_codes
 from quorate_office.roll.directory import Directory
 

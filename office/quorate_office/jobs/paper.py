@@ -13,8 +13,8 @@ from quorate_common.logs import once_a_minute
 from quorate_office.jobs.runner import Job, Runner
 from quorate_office.mail import Mailer
 from quorate_office.paper import Poll, counting, notices
-from quorate_office.paper_tellers import subject_of
 from quorate_office.refusal import Refused
+from quorate_office.results.tellers import subject_of
 from quorate_office.roll.credentials import CODES_FILE, CodeList, open_codes
 from quorate_office.store.database import Store
 from quorate_office.store.locks import retrying

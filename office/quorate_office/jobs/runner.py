@@ -18,7 +18,7 @@ from typing import NamedTuple
 from quorate_client import QuorateError
 from quorate_common.logs import once_a_minute
 from quorate_office import sharing
-from quorate_office.folder_pins import FolderDisplacedError
+from quorate_office.folder.pins import FolderDisplacedError
 from quorate_office.store.replication import leases
 
 CLOSE_TIMEOUT_S = 5

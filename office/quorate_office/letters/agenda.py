@@ -9,8 +9,8 @@ from quorate_counting.display import visible
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sections import sections
 from quorate_counting.publishing.sentences import Translate
-from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.publishing import read_publication
+from quorate_office.votes.agenda_numbers import vote_numbers
 from quorate_record.meetings import VoteDraft
 
 

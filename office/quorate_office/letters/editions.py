@@ -10,8 +10,8 @@ from hashlib import sha256
 from typing import Self
 
 from quorate_client import Meeting, VoteState
-from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.letters.agenda import AgendaItem
+from quorate_office.votes.agenda_numbers import vote_numbers
 from quorate_record.meetings import MeetingTerms, VoteDraft
 
 

@@ -29,12 +29,12 @@ from quorate_common.messages import Message
 from quorate_counting.definition import LASTING_CODES, MEMBERS
 from quorate_counting.definition import Definition as PlainDefinition
 from quorate_counting.publishing.markdown import to_text
+from quorate_office.accounts.portal import portal_address
 from quorate_office.election_sets import join_parts, require_announced
 from quorate_office.election_toml import read_election_file
 from quorate_office.i18n import USUAL_CONVENTIONS, Conventions
-from quorate_office.lan import is_lan_address
 from quorate_office.letters.agenda import AgendaItem, read_agenda
-from quorate_office.portal import portal_address
+from quorate_office.network.lan import is_lan_address
 from quorate_office.roll.apply import public_keys_of
 from quorate_office.roll.cards import unended_meetings
 from quorate_office.roll.codes_file import Letter

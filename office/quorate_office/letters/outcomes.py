@@ -20,17 +20,17 @@ from quorate_counting.publishing.turnout import describe_counting
 from quorate_counting.publishing.verdict import announcement, quorum_reasons
 from quorate_counting.questions import Question
 from quorate_counting.result import Result
-from quorate_office.agenda_numbers import amended_number, vote_numbers
 from quorate_office.i18n import USUAL_CONVENTIONS, Conventions, format_time, translations
 from quorate_office.letters.agenda import AgendaItem, one_line
 from quorate_office.letters.mailing import Mailing, local_time
 from quorate_office.letters.meeting_changes import Passage
 from quorate_office.letters.wording import Wording
-from quorate_office.named_votes import describe_roll_call
 from quorate_office.publishing import describe_irregularities, find_publication
-from quorate_office.roll_call import RollCall
-from quorate_office.rounds import with_later_rounds
+from quorate_office.results.named_votes import describe_roll_call
+from quorate_office.results.roll_call import RollCall
+from quorate_office.results.rounds import with_later_rounds
 from quorate_office.sealed.restored import REASON
+from quorate_office.votes.agenda_numbers import amended_number, vote_numbers
 
 FOOTER_LINES = 2
 """The first lines of `Publication.about_sealed`, the fingerprint and who held the keys."""

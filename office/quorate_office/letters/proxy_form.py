@@ -12,7 +12,7 @@ from quorate_counting.publishing.sentences import display_names
 from quorate_counting.questions import Question
 from quorate_office.i18n import format_time, translations
 from quorate_office.letters.mailing import Mailing
-from quorate_office.print_templates import grade_names, print_template
+from quorate_office.printing.templates import grade_names, print_template
 from quorate_record.meetings import VoteDraft
 
 

@@ -20,8 +20,8 @@ from quorate_office.letters.mailing import PAPERS, Mailing
 from quorate_office.letters.news import News, NewsWriter
 from quorate_office.letters.proxy_form import proxy_form
 from quorate_office.letters.wording import Wording
-from quorate_office.print_templates import print_template
-from quorate_office.qr_code import qr_svg
+from quorate_office.printing.qr_code import qr_svg
+from quorate_office.printing.templates import print_template
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.csv_table import escape_formulas, format_roll_number
 from quorate_proto.signing.codes import format_code

@@ -43,15 +43,15 @@ from quorate_office.mail.meeting_mail import MeetingMail, find_meeting_mail
 from quorate_office.mail.participation import Participation, marked_for_paper, meeting_participation
 from quorate_office.mail.queue import Kind
 from quorate_office.mail.set_results import PartResult, removed_parts, with_part_voters
-from quorate_office.named_votes import find_roll_call
 from quorate_office.publishing import fetch_publication
 from quorate_office.refusal import require_no_paper_awaited, require_reviewed
+from quorate_office.results.named_votes import find_roll_call
+from quorate_office.results.roll_call import RollCall
+from quorate_office.results.rounds import with_rounds
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates.sets import SetElectorate
-from quorate_office.roll_call import RollCall
-from quorate_office.rounds import with_rounds
 from quorate_office.terms import of_draft, with_usual_access
 from quorate_proto.signing.encoding import from_json
 from quorate_proto.v1.election_pb2 import Election

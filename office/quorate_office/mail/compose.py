@@ -28,9 +28,9 @@ from quorate_office.mail.queue import Kind
 from quorate_office.mail.set_results import PartResult, SetResultWriter
 from quorate_office.organisation.colour import USUAL_COLOUR
 from quorate_office.organisation.mail_account import SettingError, check_line
+from quorate_office.results.roll_call import RollCall
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.links import checking_link
-from quorate_office.roll_call import RollCall
 from quorate_proto.signing.codes import format_code
 
 MAX_SUBJECT_CHARS = 200

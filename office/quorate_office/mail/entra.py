@@ -16,10 +16,10 @@ from urllib.parse import urlencode, urlsplit
 
 from quorate_client.errors import LocalError
 from quorate_common.messages import Message
-from quorate_office import http_client
 from quorate_office.mail.login import TokenUnavailableError, tls_context
 from quorate_office.mail.refusals import SECURITY_DEFAULTS
 from quorate_office.mail.replies import clean_reply
+from quorate_office.network import http_client
 from quorate_office.organisation.mail_account import parse_email
 from quorate_office.organisation.microsoft_account import Application, Cloud, Tokens
 

@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
 from quorate_client.errors import LocalError, local_error
-from quorate_office.tls import system_context
+from quorate_office.network.tls import system_context
 
 
 class TokenUnavailableError(LocalError):

@@ -25,7 +25,7 @@ from quorate_office.mail.deliveries import Batch, Kind
 from quorate_office.mail.ledger import only_sender
 from quorate_office.mail.marks import drop_marks, marked_elections
 from quorate_office.mail.queue import DAY_S, MailQueue
-from quorate_office.nomination_records import MAIL_PREFIX, read_calls
+from quorate_office.nominations.records import MAIL_PREFIX, read_calls
 
 PACK_AFTER_S = 30 * DAY_S
 BOUNCE_WINDOW_S = 7 * DAY_S

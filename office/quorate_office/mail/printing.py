@@ -12,7 +12,6 @@ from quorate_client.errors import local_error
 from quorate_common.address import is_local_url
 from quorate_common.messages import Message
 from quorate_common.sample_members import is_practice
-from quorate_office.lan import lan_url
 from quorate_office.letters.annulled import describe_annulled
 from quorate_office.letters.mailing import (
     LetterElection,
@@ -37,6 +36,7 @@ from quorate_office.mail.mailer import Mailer
 from quorate_office.mail.meeting_mail import MeetingMail, find_meeting_mail, find_topic
 from quorate_office.mail.printed import Printed
 from quorate_office.mail.queue import Kind
+from quorate_office.network.lan import lan_url
 from quorate_office.organisation.mail_account import check_line, checking
 from quorate_office.organisation.operator_site import operator_sites
 from quorate_office.organisation.settings import MAX_NAME_CHARS, Organisation, change_settings

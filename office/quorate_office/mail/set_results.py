@@ -15,9 +15,9 @@ from quorate_office.letters.outcomes import describe_election
 from quorate_office.letters.wording import Wording
 from quorate_office.mail.participation import Participation, marked_for_paper
 from quorate_office.publishing import describe_sealed
+from quorate_office.results.parts import removed_names
 from quorate_office.roll.electorates.announced import Electorate
 from quorate_office.roll.links import checking_link
-from quorate_office.set_results import removed_names
 from quorate_proto.signing.codes import derive_part_code
 from quorate_proto.v1.election_pb2 import Election
 

@@ -31,7 +31,7 @@ from quorate_office.mail.packs import short_code_hash
 from quorate_office.mail.planning import first_state
 from quorate_office.mail.queue import MailQueue
 from quorate_office.mail.runs import Runs
-from quorate_office.nomination_records import MAIL_PREFIX
+from quorate_office.nominations.records import MAIL_PREFIX
 from quorate_office.store.locks import retrying
 from quorate_office.store.schema.mail import CATEGORY_OF
 

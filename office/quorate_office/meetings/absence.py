@@ -21,7 +21,6 @@ from quorate_counting.answers import Answer
 from quorate_counting.display import visible
 from quorate_counting.publishing.sentences import Translate, untranslated
 from quorate_counting.questions import YES_NO_GRADES
-from quorate_office.answer_lines import describe_answer
 from quorate_office.instructions.instruction import Instruction
 from quorate_office.letters.proxy_form import wording_digest
 from quorate_office.meetings import door
@@ -35,6 +34,7 @@ from quorate_office.meetings.proxy_requests import (
 )
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.meetings.votes import is_unopened
+from quorate_office.results.answer_lines import describe_answer
 from quorate_office.roll.directory import Directory
 from quorate_proto.signing.folding import fold
 

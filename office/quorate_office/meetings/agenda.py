@@ -5,7 +5,6 @@ from pathlib import Path
 from quorate_client import ActionOutcome, Client, Meeting, MeetingVote, VoteResult
 from quorate_client.errors import local_error
 from quorate_common.messages import Message
-from quorate_office.agenda_numbers import amendment_name
 from quorate_office.election_toml import require_true_candidates
 from quorate_office.elections.closing import Doubt
 from quorate_office.meetings.amendments import note_rewording
@@ -21,6 +20,7 @@ from quorate_office.meetings.rewording import (
 )
 from quorate_office.meetings.votes import is_unopened, with_new_choices
 from quorate_office.meetings.weighting import keep_rule
+from quorate_office.votes.agenda_numbers import amendment_name
 from quorate_record.meetings import MAX_MEETING_VOTES, VoteDraft
 
 

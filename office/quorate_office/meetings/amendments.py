@@ -24,7 +24,6 @@ from quorate_common.messages import Message
 from quorate_counting.display import quoted
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sentences import Translate
-from quorate_office.agenda_numbers import amendments_to, holdings_of, vote_numbers
 from quorate_office.meetings.minutes_notes import (
     amended_field,
     earlier_field,
@@ -33,7 +32,8 @@ from quorate_office.meetings.minutes_notes import (
     save_notes,
     wording_of,
 )
-from quorate_office.results import find_publication
+from quorate_office.results.fetching import find_publication
+from quorate_office.votes.agenda_numbers import amendments_to, holdings_of, vote_numbers
 
 log = logging.getLogger(__name__)
 

@@ -11,8 +11,8 @@ from quorate_office.meetings.meeting_key import is_kept, lacks_backup, needs_key
 from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.proxy_requests import count_outdated, count_waiting, standing_requests
 from quorate_office.meetings.votes import is_unopened
-from quorate_office.nomination_checks import meeting_questions, vote_warnings
-from quorate_office.nomination_records import find_call
+from quorate_office.nominations.checks import meeting_questions, vote_warnings
+from quorate_office.nominations.records import find_call
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
 from quorate_record.meetings import Proxy

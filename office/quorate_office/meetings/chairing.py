@@ -13,7 +13,7 @@ from quorate_office.meetings.doubts import Accepts, require_accepted
 from quorate_office.meetings.meeting_key import retire
 from quorate_office.meetings.proxy_requests import follow_meeting
 from quorate_office.meetings.refusals import MeetingRefused, require
-from quorate_office.nomination_records import Source, SourceKind, forget_call
+from quorate_office.nominations.records import Source, SourceKind, forget_call
 from quorate_office.roll.credentials import CodeList, codes_in
 from quorate_office.roll.electorates.secret import delete_secrets
 from quorate_office.roll.shares.units import settled_unit

@@ -28,11 +28,11 @@ from quorate_client import (
 )
 from quorate_client.errors import local_error
 from quorate_common.messages import Message
-from quorate_office.code_count import begin_count
 from quorate_office.elections import corrections
 from quorate_office.elections.corrections import NewCode
 from quorate_office.meetings.proxy_requests import follow_meeting
 from quorate_office.meetings.refusals import MeetingRefused, require
+from quorate_office.results.code_count import begin_count
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.electorates.announced import Electorate, Replaced

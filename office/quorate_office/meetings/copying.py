@@ -4,13 +4,13 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
 from quorate_client import Client, InvalidRequest, LocalError, Meeting, MeetingVote, VoteState
-from quorate_office.agenda_numbers import main_items
 from quorate_office.meetings import roll_calls, weighting
 from quorate_office.meetings.chairing import delete_meeting
 from quorate_office.meetings.changes import change_meeting, create_meeting
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.roll.credentials import CodeList
 from quorate_office.terms import NOTHING_CHOSEN, Chosen
+from quorate_office.votes.agenda_numbers import main_items
 from quorate_record.meetings import MeetingTerms, VoteDraft
 
 

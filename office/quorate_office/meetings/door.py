@@ -11,12 +11,12 @@ from quorate_client import ActionOutcome, Client, LocalError, Meeting, VoteState
 from quorate_client.errors import local_error
 from quorate_common.messages import Message
 from quorate_counting.publishing.code_count import Way
-from quorate_office.code_count import record_shown
 from quorate_office.letters.mailing import check_against_roll
 from quorate_office.meetings.codes import follow_members, require_entry
 from quorate_office.meetings.guests import add_guest, find_guest, remove_guest
 from quorate_office.meetings.members import MeetingMembers, is_guest
 from quorate_office.meetings.refusals import MeetingRefused, require
+from quorate_office.results.code_count import record_shown
 from quorate_office.roll.cards import end_proxies
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.directory import Directory, Member

@@ -13,13 +13,13 @@ from pathlib import Path
 
 from quorate_client import Client, LocalError, Meeting, MeetingVote
 from quorate_common.messages import Message
-from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.elections.closing import Doubt
 from quorate_office.meetings import exclusions
 from quorate_office.meetings.amendments import describe_unanswered, read_amendments
 from quorate_office.meetings.proxy_requests import count_waiting, standing_requests
-from quorate_office.nomination_checks import vote_warnings
+from quorate_office.nominations.checks import vote_warnings
 from quorate_office.roll.credentials import CodeList
+from quorate_office.votes.agenda_numbers import vote_numbers
 
 Accepts = Callable[[Doubt], bool]
 """Gets the doubt about a step, if there is one, and returns whether to take the step anyway."""

@@ -11,7 +11,6 @@ from pathlib import Path
 from typing import NamedTuple
 
 from quorate_client import Client, LocalError, Meeting, MeetingState, MeetingVote, NotFound
-from quorate_office.agenda_numbers import renumbering_warning
 from quorate_office.letters.proxy_form import wording_digest
 from quorate_office.meetings import roll_calls, weighting
 from quorate_office.meetings.amendments import note_rewording
@@ -37,6 +36,7 @@ from quorate_office.terms import (
     settle_quorum,
     vote_lacks_weighting,
 )
+from quorate_office.votes.agenda_numbers import renumbering_warning
 from quorate_record.meetings import MeetingTerms, VoteDraft
 
 _Drafts = Mapping[str, VoteDraft]

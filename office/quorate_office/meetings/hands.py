@@ -40,7 +40,6 @@ from quorate_counting.publishing.sentences import Translate, untranslated
 from quorate_counting.questions import Question
 from quorate_counting.rules import Presence
 from quorate_counting.shares import WeightUnit
-from quorate_office.agenda_numbers import amended_motion
 from quorate_office.elections.closing import Doubt
 from quorate_office.elections.drafting import election_or_empty
 from quorate_office.meetings import doubts, exclusions, guards, votes
@@ -49,13 +48,14 @@ from quorate_office.meetings.later_changes import changes_since, have_members_ch
 from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.proxy_requests import follow_meeting
 from quorate_office.meetings.refusals import MeetingRefused, require
-from quorate_office.nomination_checks import require_candidates, vote_warnings
+from quorate_office.nominations.checks import require_candidates, vote_warnings
 from quorate_office.publishing import fetch_publication
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.shares.reading import Scale, as_message, read_share
 from quorate_office.roll.shares.units import share_settings
 from quorate_office.terms import require_vote_weighting
+from quorate_office.votes.agenda_numbers import amended_motion
 from quorate_record.meetings import MAX_MEETING_VOTES, EntitledSet, Proxy
 from quorate_record.offline_votes import Hands, measures_of
 

@@ -22,8 +22,6 @@ from quorate_client.api.meetings import FIRST_CARD
 from quorate_client.sealed.definition import added_voters
 from quorate_counting.answers import Answer
 from quorate_counting.publishing.publication import Publication
-from quorate_office.accepted_names import accepted_names
-from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.mail.mailings import Row, read_rows
 from quorate_office.meetings.attendance import Attendee, attendees, by_name, unnamed_member
@@ -39,12 +37,14 @@ from quorate_office.meetings.minutes_notes import (
 )
 from quorate_office.meetings.participants import fixed_participants, forget_deleted, numbers_in
 from quorate_office.meetings.proxy_requests import instructed_ballots
-from quorate_office.paper_tellers import tellers_of
 from quorate_office.publishing import find_publication
+from quorate_office.results.accepted_names import accepted_names
+from quorate_office.results.rounds import with_later_rounds
+from quorate_office.results.tellers import tellers_of
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.former_names import stored_names
-from quorate_office.rounds import with_later_rounds
+from quorate_office.votes.agenda_numbers import vote_numbers
 from quorate_proto.signing.confusables import name_key
 from quorate_proto.signing.electorate import GUEST
 from quorate_proto.signing.encoding import FieldReader, from_json, to_base64, to_json

@@ -6,7 +6,6 @@ from typing import NamedTuple
 from quorate_client import AuditLog, Meeting, MeetingVote
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sentences import Translate
-from quorate_office.agenda_numbers import holdings_of
 from quorate_office.meetings.amendments import (
     Amendment,
     Outcome,
@@ -16,6 +15,7 @@ from quorate_office.meetings.amendments import (
     outcome_of,
     was_edited_since,
 )
+from quorate_office.votes.agenda_numbers import holdings_of
 
 
 class AmendmentHistory(NamedTuple):

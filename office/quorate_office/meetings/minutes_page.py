@@ -20,7 +20,6 @@ from quorate_counting.publishing.rule_wording import describe_quorum
 from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.publishing.sentences import Translate, format_weight
 from quorate_counting.result import Result
-from quorate_office.agenda_numbers import amended_number, vote_numbers
 from quorate_office.i18n import (
     SOURCE_LANGUAGE,
     USUAL_CONVENTIONS,
@@ -44,6 +43,7 @@ from quorate_office.meetings.minutes_votes import (
 )
 from quorate_office.meetings.weighting import describe_weighting, names_weights
 from quorate_office.sealed.restored import REASON
+from quorate_office.votes.agenda_numbers import amended_number, vote_numbers
 
 
 class _AgendaItem(NamedTuple):

@@ -7,8 +7,8 @@ from quorate_client import MeetingVote, VoteState
 from quorate_counting.display import isolated
 from quorate_counting.publishing.sentences import Translate, display_names, join_names
 from quorate_counting.publishing.turnout import describe_paper
-from quorate_office.answer_lines import AnswerLine, answer_line
 from quorate_office.meetings.minutes import NamedBallot, VoteRecord
+from quorate_office.results.answer_lines import AnswerLine, answer_line
 
 _AFTERWARDS_US = 5 * 60 * 1_000_000
 """A show of hands that is entered sooner than this was entered on the spot."""

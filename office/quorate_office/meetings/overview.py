@@ -17,11 +17,11 @@ from quorate_counting.publishing.rule_wording import (
 from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.publishing.sentences import Translate, display_names
 from quorate_counting.questions import Question
-from quorate_office.agenda_numbers import amended_number, vote_numbers
 from quorate_office.elections.runoff import needs_runoff
 from quorate_office.meetings import guards, votes, weighting
 from quorate_office.meetings.amendments import Outcome, outcome_of
 from quorate_office.publishing import describe_irregularities
+from quorate_office.votes.agenda_numbers import amended_number, vote_numbers
 
 
 class CountedVote(NamedTuple):

@@ -28,11 +28,9 @@ from quorate_counting.publishing.sentences import Translate, untranslated
 from quorate_counting.questions import Question
 from quorate_counting.rules import Majority
 from quorate_counting.write_ins import with_new_names
-from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.elections import manage
 from quorate_office.elections.closing import doubt_about_closing
 from quorate_office.elections.runoff import require_runoff, runoff_questions
-from quorate_office.lan import require_https
 from quorate_office.meetings.codes import follow_members
 from quorate_office.meetings.doubts import Accepts, doubt_about_opening, require_accepted
 from quorate_office.meetings.guards import (
@@ -43,11 +41,13 @@ from quorate_office.meetings.guards import (
 from quorate_office.meetings.proxy_requests import follow_meeting
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.meetings.secret import open_secret_vote, prepare
-from quorate_office.nomination_checks import require_candidates
+from quorate_office.network.lan import require_https
+from quorate_office.nominations.checks import require_candidates
 from quorate_office.publishing import find_publication
 from quorate_office.roll.credentials import CodeList
 from quorate_office.sealed import actions
 from quorate_office.terms import require_vote_weighting
+from quorate_office.votes.agenda_numbers import vote_numbers
 from quorate_record.meetings import VoteDraft
 
 MAX_TITLE_CHARS = 120

@@ -13,7 +13,7 @@ from quorate_client import (
     SealedStage,
     VoteState,
 )
-from quorate_office.results import find_publication
+from quorate_office.results.fetching import find_publication
 from quorate_office.sealed import actions
 
 

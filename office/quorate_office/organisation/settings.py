@@ -27,7 +27,7 @@ from quorate_common.files.parsing import NotTextError, decode_text
 from quorate_common.files.writing import PUBLIC
 from quorate_common.messages import Message
 from quorate_counting.publishing.code_count import Way
-from quorate_office.disclosures import EVERYBODY, record_disclosure
+from quorate_office.accounts.disclosures import EVERYBODY, record_disclosure
 from quorate_office.i18n import (
     DESK_LANGUAGES,
     LANGUAGES,
@@ -38,8 +38,8 @@ from quorate_office.i18n import (
 )
 from quorate_office.i18n.regions import check_region
 from quorate_office.i18n.shares_word import MAX_WORD_CHARS, is_word
-from quorate_office.lan import lan_url
 from quorate_office.letters.mailing import LetterElection, Mailing, parse_root_url
+from quorate_office.network.lan import lan_url
 from quorate_office.organisation.colour import COLOUR_PATTERN, MIN_CONTRAST, contrast_with_white
 from quorate_office.organisation.mail_account import MailAccount, SettingError, check_line, checking
 from quorate_office.organisation.microsoft_account import SignIn, get_sign_in, put_sign_in

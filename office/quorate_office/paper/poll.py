@@ -27,9 +27,9 @@ from quorate_office.election_sets import find_set, require_announced
 from quorate_office.i18n import translations
 from quorate_office.mail.participation import marked_for_paper
 from quorate_office.organisation.settings import Organisation
-from quorate_office.paper_tellers import cluster_id, register_paper, subject_of
-from quorate_office.print_templates import grade_names
+from quorate_office.printing.templates import grade_names
 from quorate_office.refusal import Refused
+from quorate_office.results.tellers import cluster_id, register_paper, subject_of
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.electorates.secret import require_secret
 from quorate_office.roll.roll_copy import in_pages

@@ -27,8 +27,8 @@ from quorate_office.organisation.settings import Organisation
 from quorate_office.paper import marking
 from quorate_office.paper.marking import Person
 from quorate_office.paper.poll import Poll
-from quorate_office.print_templates import grade_names, print_template
-from quorate_office.qr_code import qr_svg
+from quorate_office.printing.qr_code import qr_svg
+from quorate_office.printing.templates import grade_names, print_template
 from quorate_office.roll.csv_table import format_roll_number
 from quorate_office.roll.languages import language_of
 from quorate_record import anonymity

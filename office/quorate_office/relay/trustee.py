@@ -14,8 +14,8 @@ from typing import NamedTuple, Self, TypeVar
 
 from quorate_client import InvalidRequest, LocalError, NotDone, Untrusted
 from quorate_counting.display import visible
-from quorate_office import http_client
 from quorate_office.letters.mailing import parse_root_url
+from quorate_office.network import http_client
 from quorate_office.relay.links import PAGE
 from quorate_proto.signing.encoding import from_base64
 from quorate_record.formats import archive

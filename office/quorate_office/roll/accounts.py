@@ -19,7 +19,7 @@ from quorate_counting.formats.model import excerpt
 from quorate_counting.formats.table import SPREADSHEET_ERROR, Row
 from quorate_counting.publishing.code_count import Way
 from quorate_counting.vocabulary import ExactHeadings, ExactWords, in_order
-from quorate_office.disclosures import record_disclosure
+from quorate_office.accounts.disclosures import record_disclosure
 from quorate_office.roll.columns import ACCOUNT, Columns, find_column
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.findings import Finding, note

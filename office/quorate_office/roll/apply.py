@@ -25,7 +25,7 @@ from quorate_client import (
 )
 from quorate_client.api.roll import MAX_BATCH_CHANGES
 from quorate_common import sample_members
-from quorate_office.disclosures import record_renumbering
+from quorate_office.accounts.disclosures import record_renumbering
 from quorate_office.roll import intents
 from quorate_office.roll.cards import end_proxies, leave_meetings, unended_meetings
 from quorate_office.roll.codes_file import Letter

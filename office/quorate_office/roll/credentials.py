@@ -20,7 +20,7 @@ from pathlib import Path
 from quorate_client.errors import LocalError, local_error
 from quorate_client.files.io import read_error, write_error, write_file
 from quorate_common.files.writing import is_stream
-from quorate_office.exclusive import exclusively
+from quorate_office.folder.exclusive import exclusively
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.stored_codes import StoredCodes
 from quorate_office.store.database import Store

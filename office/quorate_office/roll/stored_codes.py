@@ -24,7 +24,7 @@ from quorate_client.files.io import read_error, read_file_or_pipe, writing
 from quorate_common import sample_members
 from quorate_common.files.writing import AtomicFile
 from quorate_counting.publishing.code_count import Way
-from quorate_office.disclosures import record_disclosure
+from quorate_office.accounts.disclosures import record_disclosure
 from quorate_office.roll.codes_file import ALL_COLUMNS, COLUMNS, Letter, format_codes, parse_codes
 from quorate_office.roll.csv_table import MAX_BYTES
 from quorate_office.roll.file_changes import FileChanges, compare_file, has_same_code

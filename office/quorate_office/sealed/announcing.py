@@ -28,8 +28,8 @@ from quorate_client.sealed.definition import ClusterFacts, VoterCounts, build_de
 from quorate_common.messages import message_of
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES
 from quorate_counting.display import quoted
-from quorate_office.code_count import begin_count
-from quorate_office.lan import require_https
+from quorate_office.network.lan import require_https
+from quorate_office.results.code_count import begin_count
 from quorate_office.roll import intents
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates import writing

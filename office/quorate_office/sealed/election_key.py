@@ -29,7 +29,7 @@ from quorate_client.files.io import read_file, write_file, writing
 from quorate_common.files.pinning import DisplacedError
 from quorate_common.files.staging import PRIVATE_FOLDER
 from quorate_common.files.writing import sync_folder
-from quorate_office.folder_pins import FolderDisplacedError, pins_of
+from quorate_office.folder.pins import FolderDisplacedError, pins_of
 from quorate_office.sealed.kept_passphrases import (
     delete_kept_passphrases,
     draw_passphrase,

@@ -17,7 +17,7 @@ from quorate_client import LocalError
 from quorate_client.errors import local_error
 from quorate_counting.publishing.export import page_environment
 from quorate_office.i18n import SOURCE_LANGUAGE, translations
-from quorate_office.qr_code import qr_svg
+from quorate_office.printing.qr_code import qr_svg
 from quorate_proto.signing.codes import ALPHABET
 from quorate_proto.signing.encoding import digest, tag, u8
 from quorate_record.trustees.keystore import KeyFile

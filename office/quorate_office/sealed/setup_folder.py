@@ -25,7 +25,7 @@ from quorate_client.errors import local_error
 from quorate_client.files.io import read_file, write_error, write_file, writing
 from quorate_client.files.output import EXCHANGED, check_output
 from quorate_office.election_toml import read_election_file
-from quorate_office.exclusive import exclusively
+from quorate_office.folder.exclusive import exclusively
 from quorate_office.roll.credentials import CodeList, codes_in, open_codes
 from quorate_office.roll.shares.weighting import with_list_unit
 from quorate_office.store.database import Store

@@ -36,8 +36,8 @@ from quorate_common.messages import Message
 from quorate_counting.pitfalls import find_pitfalls
 from quorate_office.election_sets import election_or_set
 from quorate_office.election_toml import read_election_file, require_unambiguous
-from quorate_office.nomination_checks import require_nominees
-from quorate_office.nomination_records import Source, SourceKind, forget_call
+from quorate_office.nominations.checks import require_nominees
+from quorate_office.nominations.records import Source, SourceKind, forget_call
 from quorate_office.roll import named_voters
 from quorate_office.roll.directory import Member
 from quorate_office.roll.electorates.secret import stored_ids

@@ -13,7 +13,7 @@ from quorate_client import Client, NotFound
 from quorate_client.errors import local_error
 from quorate_counting.display import quoted
 from quorate_counting.publishing.code_count import Way
-from quorate_office.disclosures import record_disclosure
+from quorate_office.accounts.disclosures import record_disclosure
 from quorate_office.roll.accounts import logins_with
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member

@@ -19,7 +19,7 @@ from quorate_client.errors import local_error
 from quorate_common.address import address_problem, format_address, is_local_url
 from quorate_common.messages import Message
 from quorate_counting.publishing.code_count import Way
-from quorate_office.disclosures import EVERYBODY, record_disclosure
+from quorate_office.accounts.disclosures import EVERYBODY, record_disclosure
 from quorate_office.organisation.mail_account import SettingError, check_line
 from quorate_office.organisation.settings import Organisation, change_settings
 from quorate_office.store.database import Store

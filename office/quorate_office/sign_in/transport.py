@@ -12,7 +12,7 @@ from socket import gaierror
 from typing import Any, NamedTuple
 from urllib.parse import urlencode, urlsplit
 
-from quorate_office import http_client
+from quorate_office.network import http_client
 from quorate_office.sign_in import errors
 
 DEADLINE_S = 8.0

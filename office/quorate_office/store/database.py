@@ -36,9 +36,9 @@ from quorate_common.files.writing import sync_folder
 from quorate_common.messages import Message, message_of
 from quorate_common.migration_choice import is_only_reading
 from quorate_common.system import LINUX
-from quorate_office.cluster_choice import KEY_FILE
-from quorate_office.exclusive import exclusively
-from quorate_office.folder_pins import FolderDisplacedError, FolderPins, pins_of
+from quorate_office.folder.cluster_choice import KEY_FILE
+from quorate_office.folder.exclusive import exclusively
+from quorate_office.folder.pins import FolderDisplacedError, FolderPins, pins_of
 from quorate_office.store import migration
 from quorate_office.store.idle import Idle
 from quorate_office.store.replication import rows

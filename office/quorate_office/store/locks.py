@@ -7,8 +7,8 @@ from pathlib import Path
 from typing import TypeVar
 
 from quorate_client.files.io import write_error
-from quorate_office.cluster_choice import KEY_FILE
-from quorate_office.exclusive import exclusively
+from quorate_office.folder.cluster_choice import KEY_FILE
+from quorate_office.folder.exclusive import exclusively
 from quorate_office.store.database import Store
 from quorate_office.store.replication.connection import connection_of
 from quorate_office.store.replication.errors import StoreConflictError

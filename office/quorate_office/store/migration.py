@@ -23,7 +23,7 @@ from quorate_common.data_format import LATEST_FORMAT
 from quorate_common.messages import Message
 from quorate_common.migration_choice import OPTION, is_migration_forced
 from quorate_common.upgrade_hold import holds_in_cluster_folder
-from quorate_office.cluster_choice import chosen_cluster
+from quorate_office.folder.cluster_choice import chosen_cluster
 from quorate_office.store.replication import leases
 from quorate_office.store.replication.connection import Connection, connection_of
 from quorate_office.store.replication.errors import StoreVersionError

@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from quorate_common.system import WINDOWS
-from quorate_office.cluster_choice import KEY_FILE
+from quorate_office.folder.cluster_choice import KEY_FILE
 from quorate_office.store import damaged_file, database
 from quorate_office.store.damaged_file import Row
 from quorate_office.store.database import STORE_FILE, Store

@@ -15,10 +15,10 @@ from quorate_client import event_loop
 from quorate_client.survey import rank_view
 from quorate_client.transport.diagnosis import TIMED_OUT
 from quorate_common.address import format_address, parse_address
-from quorate_office import http_client
 from quorate_office.checks.clocks import CURE, ClockAhead, clock_waits
 from quorate_office.checks.disk_space import describe_space, is_full, is_low
 from quorate_office.checks.growing_limits import FULL_PERCENT, nearly_reached
+from quorate_office.network import http_client
 from quorate_operations.doctor.certificate_checks import (
     rejected_officers,
     revoked_node,

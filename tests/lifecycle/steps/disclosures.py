@@ -4,8 +4,8 @@ from quorate_client import acting_for
 from quorate_counting.publishing.code_count import Way
 from quorate_office.accounts.model import Officer
 from quorate_office.accounts.store import AccountStore
-from quorate_office.code_count import record_shown
 from quorate_office.mail.printing import Order, prepare_letters
+from quorate_office.results.code_count import record_shown
 from quorate_office.roll.credentials import codes_in
 
 OFFICER = "Mallory"

@@ -49,7 +49,7 @@ def elect_nominees(world, choose):
     world.log(f"nominations for {describe(election)}")
     desk = Desk(world)
     # Every desk's folder has a store, so the portal is on, also at a desk that replaces a lost one.
-    with patch("quorate_office.portal.RUNNING_FILE", STORE_FILE):
+    with patch("quorate_office.accounts.portal.RUNNING_FILE", STORE_FILE):
         desk.call_for_nominations(election, by_hand=CANDIDATES[0])
         links = _await_links(world, election, reachable)
         assert links.keys() <= set(entitled), "somebody who may not vote is asked to nominate"

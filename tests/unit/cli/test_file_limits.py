@@ -13,7 +13,7 @@ from quorate_client.keys import write_key_files
 from quorate_counting.formats.table import Row
 from quorate_node.config import load_config
 from quorate_node.errors import SetupError
-from quorate_office.bundle import open_bundle_log, read_bundle
+from quorate_office.bundles.files import open_bundle_log, read_bundle
 from quorate_office.election_toml import line_of
 from quorate_office.letters.render import write_folder
 from quorate_office.roll.csv_import import find_entries

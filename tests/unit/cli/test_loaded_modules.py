@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate_office.cluster_choice import KEY_FILE
+from quorate_office.folder.cluster_choice import KEY_FILE
 from support.processes.terminal import AS_ALICE, Terminal
 
 pytestmark = pytest.mark.long

@@ -4,7 +4,7 @@ from dataclasses import replace
 from itertools import count
 
 from quorate_client import Meeting, MeetingState, MeetingVote, VoteState
-from quorate_office.agenda_numbers import (
+from quorate_office.votes.agenda_numbers import (
     amended_number,
     amendment_name,
     new_vote_name,

@@ -8,8 +8,8 @@ import pytest
 from quorate_client.acting import acting_for
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES
 from quorate_counting.publishing.code_count import NoCount, Way
-from quorate_office import code_count
-from quorate_office.disclosures import record_disclosure
+from quorate_office.accounts.disclosures import record_disclosure
+from quorate_office.results import code_count
 from quorate_office.roll.credentials import codes_in
 from quorate_proto.v1.election_pb2 import Election
 

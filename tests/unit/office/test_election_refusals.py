@@ -25,7 +25,14 @@ from quorate_common.messages import message_of
 from quorate_counting.definition import Definition
 from quorate_counting.questions import MOTION_CHOICES, Question
 from quorate_office import publishing
-from quorate_office.elections import corrections, decisions, deleting, drafting, manage, repeating
+from quorate_office.elections import (
+    corrections,
+    decision_rules,
+    deleting,
+    drafting,
+    manage,
+    repeating,
+)
 from quorate_office.roll.members import MemberError
 from quorate_proto.v1.election_pb2 import Election
 from support import trust
@@ -120,7 +127,7 @@ def test_taken_name_is_refused():
 )
 def test_only_a_candidate_on_the_ballot_can_withdraw(candidate, question, code):
     client = client_with()
-    assert refusal_code(decisions.find_candidacies, client, "agm", candidate, question) == code
+    assert refusal_code(decision_rules.find_candidacies, client, "agm", candidate, question) == code
 
 
 @pytest.mark.parametrize(
@@ -135,7 +142,7 @@ def test_only_a_candidate_on_the_ballot_can_withdraw(candidate, question, code):
 def test_casting_vote_needs_the_rule_and_a_certain_tie(question, fields, code):
     client = client_with(**fields)
     client.get_undecided.return_value = ["fee"]
-    assert refusal_code(decisions.give_casting_vote, client, "agm", question, yes=True) == code
+    assert refusal_code(decision_rules.give_casting_vote, client, "agm", question, yes=True) == code
 
 
 def test_runoff_needs_a_result_that_calls_for_one(monkeypatch):
@@ -144,8 +151,8 @@ def test_runoff_needs_a_result_that_calls_for_one(monkeypatch):
     unreviewed = SimpleNamespace(name="agm", awaits_review=True)
     cases = ((None, "no-outcome"), (decided, "no-runoff"), (unreviewed, "awaits-write-ins"))
     for publication, code in cases:
-        monkeypatch.setattr(decisions, "find_publication", Mock(return_value=publication))
-        assert refusal_code(decisions.plan_runoff, client_with(), "agm", ends=ends) == code
+        monkeypatch.setattr(decision_rules, "find_publication", Mock(return_value=publication))
+        assert refusal_code(decision_rules.plan_runoff, client_with(), "agm", ends=ends) == code
 
 
 def test_runoff_is_not_written_over_another_file(tmp_path):
@@ -153,7 +160,7 @@ def test_runoff_is_not_written_over_another_file(tmp_path):
     file.write_text("mine")
     client = client_with()
     client.get_election.side_effect = NotFound("agm")
-    code = refusal_code(decisions.write_runoff, client, WrittenElection("agm", AGM), file)
+    code = refusal_code(decision_rules.write_runoff, client, WrittenElection("agm", AGM), file)
     assert (code, file.read_text()) == ("runoff-file-taken", "mine")
 
 

@@ -4,7 +4,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from quorate_office.exclusive import exclusively
+from quorate_office.folder.exclusive import exclusively
 from quorate_office.mail.locking import sender_lock
 
 

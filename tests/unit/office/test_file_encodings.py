@@ -10,7 +10,7 @@ from quorate_cli.options.prompts import read_text
 from quorate_client import LocalError
 from quorate_client.files.io import read_toml
 from quorate_counting.formats.text import InputError, decode
-from quorate_office.bundle import read_bundle
+from quorate_office.bundles.files import read_bundle
 from quorate_office.erasure.other_files import Finding, read_heads, search_files
 from quorate_office.erasure.own_files import Traces
 from quorate_office.roll.credentials import CodeList

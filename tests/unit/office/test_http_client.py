@@ -9,8 +9,8 @@ from threading import Thread, Timer
 
 import pytest
 
-from quorate_office import http_client
-from quorate_office.tls import unverified_context
+from quorate_office.network import http_client
+from quorate_office.network.tls import unverified_context
 from support.pages.https import write_certificate
 
 AMPLE_S = 60

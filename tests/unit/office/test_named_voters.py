@@ -7,7 +7,7 @@ import pytest
 
 from quorate_client import ActionOutcome, LocalError, LoginId, NotFound
 from quorate_common import sample_members
-from quorate_office import board_decisions
+from quorate_office.committees import decisions
 from quorate_office.organisation.mail_account import SettingError
 from quorate_office.roll import named_voters
 from quorate_office.roll.credentials import codes_in
@@ -19,8 +19,8 @@ from quorate_proto.v1.roll_pb2 import Voter
 
 ANN = Member("ann", "Ann Lee", "members", 1, 10**11, "ann@example.org", "", False, 1, True)
 NAMESAKE = ANN._replace(login_id="ann 2", number=ANN.number + 1, email="")
-CHOICES = board_decisions.Choices("1", "voting", datetime(2090, 1, 1, tzinfo=UTC))
-PROPOSAL = board_decisions.Proposal(wording="Buy a bell.", description="", choices=CHOICES)
+CHOICES = decisions.Choices("1", "voting", datetime(2090, 1, 1, tzinfo=UTC))
+PROPOSAL = decisions.Proposal(wording="Buy a bell.", description="", choices=CHOICES)
 
 
 @pytest.fixture
@@ -51,10 +51,10 @@ def test_name_of_two_members_gives_neither_the_vote(directory):
 def test_decision_is_refused_unless_the_whole_board_can_be_asked(monkeypatch, members, problem):
     member_sets = Mock()
     member_sets.return_value.get.return_value = MemberSet("1", "Board", members)
-    monkeypatch.setattr(board_decisions, "MemberSets", member_sets)
-    monkeypatch.setattr(board_decisions, "require_mail", Mock())
+    monkeypatch.setattr(decisions, "MemberSets", member_sets)
+    monkeypatch.setattr(decisions, "require_mail", Mock())
     with pytest.raises(SettingError, match=problem):
-        board_decisions.plan_decision(Mock(), Mock(), PROPOSAL, "decision-1")
+        decisions.plan_decision(Mock(), Mock(), PROPOSAL, "decision-1")
 
 
 def test_election_that_names_nobody_is_refused(directory):
@@ -155,7 +155,7 @@ def make_plan(directory, member_sets):
         mailer.sign_in_problem.return_value = ""
         choices = CHOICES._replace(set_id=board.id, rule=rule)
         proposal = PROPOSAL._replace(wording=wording, choices=choices)
-        return board_decisions.plan_decision(directory, mailer, proposal)
+        return decisions.plan_decision(directory, mailer, proposal)
 
     return plan
 
@@ -177,10 +177,10 @@ def test_decision_needs_mail_a_wording_and_a_rule(make_plan, wrong, problem):
 
 def test_decision_that_is_open_is_not_opened_or_mailed_again(directory, make_plan, monkeypatch):
     create = Mock()
-    monkeypatch.setattr(board_decisions.drafting, "create", create)
+    monkeypatch.setattr(decisions.drafting, "create", create)
     plan = make_plan()
-    repeat = board_decisions.open_decision(directory, plan._replace(is_opened=True))
+    repeat = decisions.open_decision(directory, plan._replace(is_opened=True))
     assert repeat.outcome == ActionOutcome.DONE
     assert not directory.store.query("SELECT 1 FROM mail_automatic")
-    assert board_decisions.open_decision(directory, plan) is create.return_value
+    assert decisions.open_decision(directory, plan) is create.return_value
     assert directory.store.query("SELECT 1 FROM mail_automatic")

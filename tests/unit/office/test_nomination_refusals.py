@@ -11,11 +11,11 @@ from quorate_common.messages import message_of
 from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
 from quorate_office.elections import drafting
-from quorate_office.nomination_records import Call, Office, Records, Source, SourceKind
-from quorate_office.nominations import answers, ballots, calls, filling, links, proposals
-from quorate_office.nominations.answers import Answer
-from quorate_office.nominations.ballots import Ballot
-from quorate_office.nominations.calls import LiveCall
+from quorate_office.nominating import answers, ballots, calls, filling, links, proposals
+from quorate_office.nominating.answers import Answer
+from quorate_office.nominating.ballots import Ballot
+from quorate_office.nominating.calls import LiveCall
+from quorate_office.nominations.records import Call, Office, Records, Source, SourceKind
 from quorate_office.roll.directory import Member
 from quorate_office.store.database import Store
 from quorate_proto.v1.election_pb2 import Election

@@ -4,10 +4,17 @@ import pytest
 
 from quorate_client import LocalError
 from quorate_counting.questions import AWAITED_CANDIDATES, Question
-from quorate_office.nomination_checks import keyed_questions, locate_offices, require_candidates
-from quorate_office.nomination_records import Call, Nomination, Office, Proposal, Source, SourceKind
-from quorate_office.nominations.links import token_of
-from quorate_office.nominations.proposals import tidy_line
+from quorate_office.nominating.links import token_of
+from quorate_office.nominating.proposals import tidy_line
+from quorate_office.nominations.checks import keyed_questions, locate_offices, require_candidates
+from quorate_office.nominations.records import (
+    Call,
+    Nomination,
+    Office,
+    Proposal,
+    Source,
+    SourceKind,
+)
 from quorate_office.roll.directory import Member
 
 OFFICES = (Office("/q1", "Chair?"), Office("/q2", "Treasurer?"))

@@ -4,7 +4,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from quorate_office.capacity import opening_warnings
+from quorate_office.elections.capacity import opening_warnings
 
 
 @pytest.mark.parametrize(("voters", "warnings"), [(65_536, 0), (65_537, 1)])

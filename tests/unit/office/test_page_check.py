@@ -14,7 +14,7 @@ import pytest
 import zstandard
 
 from quorate_client.errors import NotDone
-from quorate_office.page_check import fetch_page
+from quorate_office.checks.page_check import fetch_page
 from quorate_operations.pki.ca import CertificateAuthority
 from quorate_record.formats import booth_manifest
 from support.browsers.booth_server import FILES, Site, serving

@@ -11,10 +11,10 @@ import pytest
 from joserfc import jwk, jwt
 
 from quorate_client import InvalidRequest, LocalError, Untrusted
-from quorate_office import http_client
-from quorate_office.browser_disguise import decode
+from quorate_office.checks.browser_disguise import decode
 from quorate_office.mail import entra
 from quorate_office.mail.login import TokenUnavailableError
+from quorate_office.network import http_client
 from quorate_office.relay.links import Contacts
 from quorate_office.relay.trustee import RelayLink
 from quorate_office.sign_in import Kind, Provider, SignInError, github, oidc

@@ -4,7 +4,7 @@ import pytest
 
 from quorate_counting.questions import Question
 from quorate_counting.write_ins import MAX_NEW_NAMES
-from quorate_office.elections.spellings import compare_spellings, find_doubts, find_problems
+from quorate_office.write_ins.spellings import compare_spellings, find_doubts, find_problems
 
 CHOICES = ["Ann Archer", "Jürgen Müller", "Kim Lee", "Lee Kim"]
 FIELDS = {"id": "q1", "text": "Who?", "method": "plurality", "write_ins": True}

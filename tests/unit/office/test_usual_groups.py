@@ -7,7 +7,7 @@ import pytest
 from quorate_client import ElectionState, MeetingState
 from quorate_client.meeting_models import MeetingSummary
 from quorate_common.sample_members import GROUP
-from quorate_office.capacity import left_out_warnings
+from quorate_office.elections.capacity import left_out_warnings
 from quorate_office.elections.usual_groups import usual_groups
 from quorate_proto.v1.election_pb2 import Election, GetRoundsResponse, Round
 

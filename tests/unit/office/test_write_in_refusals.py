@@ -7,9 +7,9 @@ import pytest
 
 from quorate_client import GetResultsOutcome, LocalError
 from quorate_counting.questions import Question
-from quorate_office import write_in_review
-from quorate_office.elections.spellings import compare_spellings
-from quorate_office.write_in_review import DecisionError, Review
+from quorate_office.write_ins import review as write_in_review
+from quorate_office.write_ins.review import DecisionError, Review
+from quorate_office.write_ins.spellings import compare_spellings
 from quorate_proto.v1.election_pb2 import Election
 
 CHAIR = Question("chair", "Who shall chair?", ("Ann", "Ben"), "plurality", write_ins=True)

@@ -16,8 +16,8 @@ from quorate_cli.commands.start import print_qr_code
 from quorate_cli.output.tolerant_console import TolerantConsole
 from quorate_client import LocalError
 from quorate_common.sample_members import GROUP
-from quorate_office.lan import require_https
 from quorate_office.letters.mailing import parse_root_url
+from quorate_office.network.lan import require_https
 from quorate_office.organisation.settings import Organisation, change_settings
 from quorate_operations import lan
 from quorate_operations.lan import Interface, LanOptions, LanSite, plan_site, rank_interfaces

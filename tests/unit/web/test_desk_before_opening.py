@@ -19,6 +19,7 @@ from starlette.testclient import TestClient
 from quorate_client import NotDone
 from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
+from quorate_office.accounts.portal import RUNNING_FILE
 from quorate_office.checks.before_opening import checks, runs
 from quorate_office.checks.before_opening.checks import check_backup, check_mail, check_site
 from quorate_office.checks.before_opening.findings import Finding, Verdict
@@ -28,7 +29,6 @@ from quorate_office.elections import practice
 from quorate_office.mail import Mailer
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation, change_settings
-from quorate_office.portal import RUNNING_FILE
 from quorate_proto.v1.cluster_pb2 import NodeStatus
 from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret

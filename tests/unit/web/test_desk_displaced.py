@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 from starlette.testclient import TestClient
 
-from quorate_office.folder_pins import pinning
+from quorate_office.folder.pins import pinning
 from quorate_office.organisation.settings import Organisation
 from quorate_web.desk import jobs
 from quorate_web.desk.app import make_desk

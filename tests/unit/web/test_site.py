@@ -8,7 +8,7 @@ from starlette.testclient import TestClient
 
 from quorate_client import NotDone
 from quorate_client.api.voting import Challenge
-from quorate_office.page_check import installed_manifest
+from quorate_office.checks.page_check import installed_manifest
 from quorate_proto.v1.auth_pb2 import GetChallengeResponse
 from quorate_record.formats.booth_manifest import TWEETNACL, PageFile, read_manifest
 from quorate_web.server.settings import Settings

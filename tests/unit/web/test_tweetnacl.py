@@ -10,8 +10,8 @@ from starlette.applications import Starlette
 from starlette.routing import Mount
 from starlette.testclient import TestClient
 
+from quorate_office.checks.page_check import folder_manifest, installed_manifest
 from quorate_office.checks.voting_site import LIBRARY_MISSING
-from quorate_office.page_check import folder_manifest, installed_manifest
 from quorate_record.formats.booth_manifest import (
     DEPENDENCIES,
     TWEETNACL,

@@ -5,7 +5,7 @@ from contextlib import closing, contextmanager
 from functools import partial
 
 from quorate_office import sharing
-from quorate_office.folder_pins import pinning
+from quorate_office.folder.pins import pinning
 from quorate_office.jobs import code_list, folder_watch, keys, paper, proxies, proxy_holders
 from quorate_office.jobs.nominations import NominationJob
 from quorate_office.jobs.single_mail import SingleMailJob

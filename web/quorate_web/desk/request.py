@@ -36,10 +36,10 @@ from quorate_common.address import is_local_url
 from quorate_common.messages import message_of
 from quorate_office import sharing
 from quorate_office.elections import practice
-from quorate_office.folder_pins import FolderDisplacedError
+from quorate_office.folder.pins import FolderDisplacedError
 from quorate_office.i18n import DESK_LANGUAGES, SOURCE_LANGUAGE, translations
 from quorate_office.jobs.folder_watch import check_folder_in_place
-from quorate_office.lan import lan_url
+from quorate_office.network.lan import lan_url
 from quorate_office.organisation.operator_site import operator_site, operator_sites
 from quorate_office.roll.directory import Directory
 from quorate_proto.signing.actions import ID_BYTES

@@ -31,7 +31,7 @@ from quorate_office.accounts.address import PORTAL_PATH
 from quorate_office.i18n import LANGUAGES
 from quorate_office.i18n.regions import check_region
 from quorate_office.i18n.shares_word import MAX_WORD_CHARS, is_word
-from quorate_office.lan import is_lan_address
+from quorate_office.network.lan import is_lan_address
 from quorate_office.organisation.colour import (
     COLOUR_PATTERN,
     MIN_CONTRAST,

@@ -22,9 +22,9 @@ from starlette.applications import Starlette
 
 from quorate_client import LocalError, QuorateError
 from quorate_common.logs import once_a_minute
-from quorate_office import http_client
+from quorate_office.network import http_client
+from quorate_office.network.tls import system_context
 from quorate_office.organisation.settings import FILE_NAME, MAX_LOGO_BYTES, Organisation
-from quorate_office.tls import system_context
 from quorate_proto.v1.store_pb2 import Branding
 from quorate_web.server.cluster import ClusterClient
 from quorate_web.server.rendering import Renderer

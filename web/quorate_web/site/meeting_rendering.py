@@ -13,12 +13,12 @@ from quorate_client import Meeting, MeetingState, MeetingVote, VoteState
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.publishing.sentences import Translate
-from quorate_office.agenda_numbers import amended_number, vote_numbers
 from quorate_office.letters.proxy_form import wording_digest
 from quorate_office.meetings import amendments
 from quorate_office.meetings.overview import CountedVote, describe_notes
 from quorate_office.meetings.votes import title_for
 from quorate_office.meetings.weighting import describe_weighting
+from quorate_office.votes.agenda_numbers import amended_number, vote_numbers
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import Election
 from quorate_record.meetings import VoteDraft

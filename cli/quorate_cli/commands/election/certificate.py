@@ -15,14 +15,14 @@ from quorate_client import Client
 from quorate_client.files.output import CERTIFICATE, write_output
 from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH, Certificate
 from quorate_counting.publishing.export import write_certificate_page
-from quorate_office.code_count import count_in_folder
 from quorate_office.election_sets import find_whole, require_announced
 from quorate_office.i18n import Edge, translations
-from quorate_office.named_votes import find_roll_call
 from quorate_office.organisation.operator_site import operator_site
 from quorate_office.publishing import fetch_publication, with_tellers, word_certificate
-from quorate_office.rounds import with_rounds
-from quorate_office.set_results import certificate_of_set, list_parts
+from quorate_office.results.code_count import count_in_folder
+from quorate_office.results.named_votes import find_roll_call
+from quorate_office.results.parts import certificate_of_set, list_parts
+from quorate_office.results.rounds import with_rounds
 
 
 def _check_organisation(value: str) -> str:

@@ -43,8 +43,8 @@ from quorate_cli.output.times import format_iso
 from quorate_client import Client, WrittenElection
 from quorate_client.validation import from_microseconds
 from quorate_counting.publishing.rule_wording import describe_withdrawal
-from quorate_office.capacity import capacity_warnings
-from quorate_office.elections import decisions, drafting
+from quorate_office.elections import decision_rules, drafting
+from quorate_office.elections.capacity import capacity_warnings
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.named_voters import resolve
 from quorate_proto.signing.encoding import to_base64
@@ -81,7 +81,7 @@ def withdraw_candidate(  # noqa: PLR0913 - an action's usual options
     """
     repeated_id = action_id(request_id_hex)
     with settings.client() as client:
-        candidacies = decisions.find_candidacies(client, name, candidate, question_id)
+        candidacies = decision_rules.find_candidacies(client, name, candidate, question_id)
         question_ids = [candidacy.question.id for candidacy in candidacies]
         _require_one(question_ids, f"{candidate} stands in several questions")
         [candidacy] = candidacies
@@ -89,7 +89,7 @@ def withdraw_candidate(  # noqa: PLR0913 - an action's usual options
         console.print_note(" ".join(describe_withdrawal(candidacy.question)))
         confirm(f"Withdraw {subject}? This cannot be undone.", yes=yes or repeated_id is not None)
         with interrupt_hint(settings.election_command("show", name)):
-            result = decisions.withdraw(client, name, candidacy, action_id=repeated_id)
+            result = decision_rules.withdraw(client, name, candidacy, action_id=repeated_id)
     document = {
         "election": name,
         "outcome": require_done(result),
@@ -126,7 +126,7 @@ def casting_vote(  # noqa: PLR0913 - an action's usual options
     is_for = vote is Vote.YES
     decision = "adopted" if is_for else "rejected"
     with settings.client() as client:
-        motions = decisions.find_tied_motions(client, name, question_id)
+        motions = decision_rules.find_tied_motions(client, name, question_id)
         _require_one(motions, "several motions allow a casting vote")
         [motion] = motions
         confirm(
@@ -135,7 +135,7 @@ def casting_vote(  # noqa: PLR0913 - an action's usual options
             yes=yes or repeated_id is not None,
         )
         with interrupt_hint(settings.election_command("result", name)):
-            result = decisions.give_casting_vote(
+            result = decision_rules.give_casting_vote(
                 client, name, motion, yes=is_for, action_id=repeated_id
             )
     document = {
@@ -192,7 +192,7 @@ def runoff(  # noqa: PLR0913 - an election has that many properties
         ends = future_end_time(client, end, duration)
         require_available(client.get_results(name))
         language = document_language(officer_folder(codes))
-        planned = decisions.plan_runoff(
+        planned = decision_rules.plan_runoff(
             client,
             name,
             ends=ends,
@@ -209,7 +209,7 @@ def runoff(  # noqa: PLR0913 - an election has that many properties
         if planned.sealed is not None and title:
             raise typer.BadParameter("a sealed election's title is its name; use --name")
         file = output or Path("runoff.toml")
-        decisions.write_runoff(client, planned, file)
+        decision_rules.write_runoff(client, planned, file)
         if planned.sealed is None:
             document = {"election": planned.name, "outcome": "DONE", "file": str(file)}
             console.print_result(document, f"written: {file}", as_json=settings.json)

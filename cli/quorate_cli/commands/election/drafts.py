@@ -54,14 +54,14 @@ from quorate_client import (
     LoginId,
 )
 from quorate_counting.definition import Definition
-from quorate_office.capacity import capacity_warnings
 from quorate_office.election_toml import example as written_example
 from quorate_office.election_toml import format_election_file, read_draft_file, read_election_file
 from quorate_office.elections import drafting
+from quorate_office.elections.capacity import capacity_warnings
 from quorate_office.elections.drafting import definition_of, draft_or_empty
 from quorate_office.elections.refusals import EndPassedError
-from quorate_office.nomination_checks import draft_warnings
-from quorate_office.nomination_records import Source, SourceKind
+from quorate_office.nominations.checks import draft_warnings
+from quorate_office.nominations.records import Source, SourceKind
 from quorate_office.roll import named_voters
 from quorate_office.roll.credentials import CodeList, codes_in
 from quorate_office.roll.directory import Member

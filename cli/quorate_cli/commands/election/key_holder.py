@@ -25,9 +25,9 @@ from quorate_cli.output.progress import electorate_progress
 from quorate_cli.output.times import format_time
 from quorate_client import Client, LocalError, SealedElection, SealedStage
 from quorate_counting.publishing.publication import Publication
-from quorate_office.capacity import setup_warnings
 from quorate_office.election_sets import find_whole
-from quorate_office.results import find_publication
+from quorate_office.elections.capacity import setup_warnings
+from quorate_office.results.fetching import find_publication
 from quorate_office.sealed import announcing, key_holder, setups
 from quorate_office.sealed.announcing import Announcement
 from quorate_office.sealed.election_key import (

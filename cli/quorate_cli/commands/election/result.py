@@ -25,7 +25,7 @@ from quorate_counting.display import visible
 from quorate_counting.publishing.data_export import write_csv, write_json
 from quorate_counting.publishing.publication import Publication
 from quorate_office.refusal import describe_awaited_paper
-from quorate_office.results import fetch_publication
+from quorate_office.results.fetching import fetch_publication
 
 
 class Format(StrEnum):
@@ -127,7 +127,7 @@ def _publication(client: Client, name: str, results: Results, form: Format) -> P
     require_available(results)
     publication = fetch_publication(client, name, results)
     if form is Format.TABLE or form is Format.HTML:  # the others are the signed result alone
-        from quorate_office.rounds import with_rounds  # noqa: PLC0415 - only they need it
+        from quorate_office.results.rounds import with_rounds  # noqa: PLC0415 - only they need it
 
         return with_rounds(client, publication)
     return publication
@@ -201,7 +201,7 @@ def _may_see_names(settings: Settings, publication: Publication) -> bool:
 def _with_names(client: Client, publication: Publication, form: Format) -> bytes:
     """Return the table or the JSON of a roll call, with who voted how."""
     from quorate_cli.output import roll_call as output  # noqa: PLC0415 - few results need these
-    from quorate_office.roll_call import read_roll_call  # noqa: PLC0415
+    from quorate_office.results.roll_call import read_roll_call  # noqa: PLC0415
 
     roll_call = read_roll_call(client, publication.name)
     if roll_call is None:

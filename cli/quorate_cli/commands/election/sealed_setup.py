@@ -29,9 +29,9 @@ from quorate_cli.output.elections import (
 )
 from quorate_cli.output.progress import electorate_progress
 from quorate_client import Client
-from quorate_office.capacity import setup_warnings
+from quorate_office.checks.page_check import installed_manifest
+from quorate_office.elections.capacity import setup_warnings
 from quorate_office.jobs.single_mail import advance_relay
-from quorate_office.page_check import installed_manifest
 from quorate_office.relay.officer import TrusteeRelay
 from quorate_office.sealed import announcing, setups
 from quorate_office.sealed.actions import approve_page

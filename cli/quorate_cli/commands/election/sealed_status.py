@@ -24,7 +24,7 @@ from quorate_client.validation import from_microseconds
 from quorate_office.election_sets import find_whole, half_done_while_running
 from quorate_office.elections.set_drafts import find_begun, is_set_file
 from quorate_office.refusal import describe_awaited_paper
-from quorate_office.results import find_publication
+from quorate_office.results.fetching import find_publication
 from quorate_office.sealed import setups
 from quorate_office.sealed.setup_folder import SetupFolder, Step, setup_status
 from quorate_office.sealed.setups import find_sealed, join_names

@@ -23,9 +23,9 @@ from quorate_cli.output.results import result_lines
 from quorate_cli.output.times import format_time
 from quorate_client import Client, NotDone
 from quorate_client.files.output import write_output
-from quorate_office import write_in_review
 from quorate_office.elections import manage
-from quorate_office.write_in_review import DecisionsById, Preview, Review
+from quorate_office.write_ins import review as write_in_review
+from quorate_office.write_ins.review import DecisionsById, Preview, Review
 
 
 @with_settings

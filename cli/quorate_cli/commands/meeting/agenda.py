@@ -40,7 +40,6 @@ from quorate_counting.publishing.rule_wording import (
     describe_tie_rule,
     describe_vote_limits,
 )
-from quorate_office.agenda_numbers import amended_number, renumbering_warning, vote_numbers
 from quorate_office.election_toml import (
     Ambiguity,
     ElectionFileError,
@@ -60,6 +59,7 @@ from quorate_office.meetings.votes import (
     items_meant_by,
     retitled,
 )
+from quorate_office.votes.agenda_numbers import amended_number, renumbering_warning, vote_numbers
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_record.meetings import VoteDraft
 

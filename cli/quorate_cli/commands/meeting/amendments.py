@@ -6,9 +6,9 @@ from quorate_cli.options.common import Settings
 from quorate_cli.options.meeting import flags_with_codes, officer_folder
 from quorate_cli.output import console
 from quorate_client import Client, Meeting, MeetingState, MeetingVote, VoteState
-from quorate_office.agenda_numbers import amended_motion, vote_numbers
 from quorate_office.meetings.amendments import read_amendments
 from quorate_office.meetings.votes import find_vote, is_unopened
+from quorate_office.votes.agenda_numbers import amended_motion, vote_numbers
 
 _NEW_WORDING = "NEW WORDING"
 

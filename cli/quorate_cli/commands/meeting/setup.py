@@ -29,13 +29,13 @@ from quorate_cli.output.meetings import (
 from quorate_cli.output.widths import truncate
 from quorate_client import Meeting, MeetingVote
 from quorate_counting.publishing.rule_wording import describe_reading, describe_vote_limits
-from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.meetings.chairing import delete_meeting
 from quorate_office.meetings.file_import import find_meeting, save_meeting
 from quorate_office.meetings.meeting_toml import EXAMPLE, read_meeting_file
 from quorate_office.meetings.votes import is_unopened
 from quorate_office.meetings.weighting import describe_weighting
 from quorate_office.terms import USUAL_CODES
+from quorate_office.votes.agenda_numbers import vote_numbers
 
 _TITLE_WIDTH = 60
 

@@ -27,7 +27,7 @@ from quorate_client.files.output import EXCHANGED, write_output
 from quorate_client.sealed.files import read_record
 from quorate_client.validation import from_microseconds
 from quorate_common.files.pinning import DisplacedError
-from quorate_office.folder_pins import FolderDisplacedError, pins_of
+from quorate_office.folder.pins import FolderDisplacedError, pins_of
 from quorate_office.relay.trustee import RelayLink
 from quorate_record.crypto.trustee_keys import TrusteeKeys
 from quorate_record.formats import archive

@@ -7,8 +7,8 @@ a secret, so errors name only the host.
 from urllib.parse import urlsplit
 
 from quorate_client.errors import local_error
-from quorate_office import http_client
-from quorate_office.tls import system_context
+from quorate_office.network import http_client
+from quorate_office.network.tls import system_context
 
 DEADLINE_S = 10.0
 _SUCCESS_STATUSES = range(200, 300)

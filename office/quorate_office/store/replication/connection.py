@@ -21,7 +21,7 @@ from quorate_client import (
     Unknown,
 )
 from quorate_client.pool import ConnectionPool
-from quorate_office.cluster_choice import Loader, chosen_cluster
+from quorate_office.folder.cluster_choice import Loader, chosen_cluster
 from quorate_office.store.idle import IdleConnections
 from quorate_office.store.replication import errors
 from quorate_office.store.replication.office_key import Head, load_key

@@ -22,7 +22,7 @@ from threading import Event, Thread
 
 from quorate_client import QuorateError, Unknown
 from quorate_client.files.io import read_error
-from quorate_office.cluster_choice import KEY_FILE
+from quorate_office.folder.cluster_choice import KEY_FILE
 from quorate_office.store.replication import errors
 from quorate_office.store.replication.connection import Connection
 from quorate_proto.v1.store_pb2 import StoreLease

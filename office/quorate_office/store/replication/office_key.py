@@ -23,7 +23,7 @@ from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 
 from quorate_client.errors import LocalError, local_error
 from quorate_client.files.io import read_file
-from quorate_office.cluster_choice import KEY_FILE
+from quorate_office.folder.cluster_choice import KEY_FILE
 from quorate_proto.store_limits import RECORD_ID_BYTES
 
 MAX_KEY_FILE_BYTES = 16 << 10

@@ -26,7 +26,7 @@ LAST_DECISION = Table(
     "last_decision",
     Holds.PLAIN,
     """
-    CREATE TABLE last_decision (  -- one row; see `board_decisions`
+    CREATE TABLE last_decision (  -- one row; see `committees.decisions`
         id INTEGER PRIMARY KEY, member_set TEXT NOT NULL, rule TEXT NOT NULL,
         opened REAL NOT NULL, ends REAL NOT NULL
     );

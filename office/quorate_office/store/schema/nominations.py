@@ -1,4 +1,4 @@
-"""The tables of nominations. `nomination_records` explains their columns."""
+"""The tables of nominations. `nominations.records` explains their columns."""
 
 from quorate_office.store.schema.table import Holds, Table
 

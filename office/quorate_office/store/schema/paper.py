@@ -1,4 +1,4 @@
-"""The tables of paper ballots. `subject` identifies the election: see `paper_tellers.subject_of`.
+"""The tables of paper ballots. `subject` identifies the election: see `results.tellers.subject_of`.
 
 A *mark* says that a member votes on paper. A *stack* is one paper, or the totals of several.
 """

@@ -20,8 +20,8 @@ from quorate_client import (
     Unknown,
 )
 from quorate_counting import Question
-from quorate_office import bundle_casting
-from quorate_office.bundle import SealedLine
+from quorate_office.bundles import casting as bundle_casting
+from quorate_office.bundles.files import SealedLine
 
 ADA = SimpleNamespace(name="ada", electorate=b"", ballot_key=None)
 ELECTION_HASH = bytes(32)

@@ -4,7 +4,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from quorate_office.cluster_choice import KEY_FILE
+from quorate_office.folder.cluster_choice import KEY_FILE
 from quorate_office.mail.ledger import MAX_CLAIMED, ClaimingLedger, PausedError
 from quorate_office.mail.pacing import Pacer
 from quorate_office.mail.queue import Delivery, Kind, MailQueue, State

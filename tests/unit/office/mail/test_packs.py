@@ -13,7 +13,7 @@ from quorate_office.mail import Kind, Search, State, packs
 from quorate_office.mail.packing import BOUNCE_WINDOW_S, PACK_AFTER_S, pack_election, pack_old_mail
 from quorate_office.mail.planning import failed_addresses, reconcile
 from quorate_office.mail.queue import DAY_S, MailQueue
-from quorate_office.nomination_records import MAIL_PREFIX
+from quorate_office.nominations.records import MAIL_PREFIX
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.credentials import FIRST_NUMBER, CodeList
 from quorate_office.store import salvage

@@ -5,10 +5,10 @@ from unittest.mock import Mock
 
 from quorate_client import AuditLogEntry
 from quorate_counting import Question
-from quorate_office.accepted_names import accepted_names
 from quorate_office.meetings.minutes import NamedBallot, VoteRecord
 from quorate_office.meetings.minutes_votes import roll_call_lines
 from quorate_office.meetings.votes import draft_of
+from quorate_office.results.accepted_names import accepted_names
 from support.fakes.fake_meeting import vote
 
 FIELDS = {"id": "q1", "text": "Who?", "method": "plurality", "choices": ["Ann"], "seats": 2}

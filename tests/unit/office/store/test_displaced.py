@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from quorate_client import LocalError
+from quorate_office.folder.pins import FolderDisplacedError, pinning
 from quorate_office.folder_backup import backup_files
-from quorate_office.folder_pins import FolderDisplacedError, pinning
 from quorate_office.jobs.folder_watch import check_folder_in_place
 from quorate_office.mail.outbox import Outbox
 from quorate_office.sealed.election_key import FOLDER, ElectionKey, WantedKey

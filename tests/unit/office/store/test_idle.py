@@ -7,7 +7,7 @@ from unittest.mock import Mock
 import pytest
 
 from quorate_client import LocalError
-from quorate_office.cluster_choice import KEY_FILE
+from quorate_office.folder.cluster_choice import KEY_FILE
 from quorate_office.store import database
 from quorate_office.store.database import Store
 from quorate_office.store.replication.connection import connection_of

@@ -7,7 +7,7 @@ from functools import cache
 import pytest
 
 from quorate_client import LocalError
-from quorate_office.cluster_choice import KEY_FILE
+from quorate_office.folder.cluster_choice import KEY_FILE
 from quorate_office.store import migration
 from quorate_office.store.replication import records, rows
 from quorate_office.store.replication.connection import Connection

@@ -8,7 +8,7 @@ from quorate_counting.publishing.code_count import (
     describe_recipient,
     describe_total,
 )
-from quorate_office.code_count import Disclosed, count_at_desk
+from quorate_office.results.code_count import Disclosed, count_at_desk
 from quorate_web.desk.request import DeskContext
 
 

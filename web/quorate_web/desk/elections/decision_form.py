@@ -8,8 +8,8 @@ from zoneinfo import ZoneInfo
 from starlette.responses import Response
 
 from quorate_client import ActionResult
-from quorate_office import board_decisions
-from quorate_office.board_decisions import Choices, DecisionPlan, Proposal
+from quorate_office.committees import decisions
+from quorate_office.committees.decisions import Choices, DecisionPlan, Proposal
 from quorate_office.elections.drafting import election_or_empty
 from quorate_office.organisation.mail_account import SettingError
 from quorate_office.roll.directory import Directory
@@ -69,7 +69,7 @@ async def new(ctx: DeskContext) -> Response:
     now = await ctx.client.cluster_clock()
     zone = ZoneInfo(ctx.zone)
     choices = await ctx.desk.members(
-        lambda directory: board_decisions.suggested_choices(directory, now, zone)
+        lambda directory: decisions.suggested_choices(directory, now, zone)
     )
     set_id = ctx.query("set") or choices.set_id
     filled = {
@@ -113,7 +113,7 @@ async def open_and_send(ctx: DeskContext) -> Response:
         return _show_plan(ctx, plan, has_changed=True)
 
     def open_planned(directory: Directory) -> ActionResult:
-        return board_decisions.open_decision(directory, plan)
+        return decisions.open_decision(directory, plan)
 
     result = await ctx.desk.members(open_planned)
     response = await _send_mail(ctx, plan.written.name)
@@ -133,7 +133,7 @@ async def _plan(ctx: DeskContext, name: str = "") -> DecisionPlan:
     proposal = Proposal(form.paragraphs("wording"), form.paragraphs("description"), choices)
 
     def plan(directory: Directory) -> DecisionPlan:
-        return board_decisions.plan_decision(directory, mailer_for(ctx.desk), proposal, name)
+        return decisions.plan_decision(directory, mailer_for(ctx.desk), proposal, name)
 
     try:
         return await ctx.desk.members(plan)
@@ -172,7 +172,7 @@ async def _show_form(
 
 def _find_missing_setting(ctx: DeskContext) -> MissingSetting | None:
     try:
-        board_decisions.require_mail(mailer_for(ctx.desk))
+        decisions.require_mail(mailer_for(ctx.desk))
     except SettingError as error:
         return MissingSetting(reason=describe_error(error), path=_SETTINGS_PATHS[error.field])
     return None

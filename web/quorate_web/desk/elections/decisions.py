@@ -8,8 +8,8 @@ from starlette.responses import Response
 
 from quorate_client import ActionOutcome, ActionResult, Client, LocalError, WrittenElection
 from quorate_client.validation import parse_time
-from quorate_office.capacity import capacity_warnings
-from quorate_office.elections import decisions, drafting
+from quorate_office.elections import decision_rules, drafting
+from quorate_office.elections.capacity import capacity_warnings
 from quorate_office.roll.electorates.writing import Progress
 from quorate_office.sealed.election_files import file_for
 from quorate_web.desk.elections import progress
@@ -26,17 +26,19 @@ from quorate_web.server.request import redirect
 async def withdraw(ctx: DeskContext) -> Response:
     """Record that a candidate has withdrawn."""
     details = await ctx.client.get_election_details(ctx.form.value("name"))
-    candidacies = dict[str, decisions.Candidacy]()
+    candidacies = dict[str, decision_rules.Candidacy]()
     for index, question in enumerate(details.definition.questions):
         for choice in question.candidates:
             candidate = question.choices[choice]
-            candidacies[f"{index}.{choice}"] = decisions.Candidacy(question, candidate)
+            candidacies[f"{index}.{choice}"] = decision_rules.Candidacy(question, candidate)
     chosen = candidacies.get(ctx.form.value("candidate"))
     if chosen is None:
         return await show_error(ctx, lazy("Choose the candidate who has withdrawn."))
     if not confirmed(ctx):
         return await ask_to_confirm(ctx)
-    return await submit(ctx, partial(decisions.withdraw, candidacy=chosen, action_id=ctx.action_id))
+    return await submit(
+        ctx, partial(decision_rules.withdraw, candidacy=chosen, action_id=ctx.action_id)
+    )
 
 
 @desk_page
@@ -50,7 +52,7 @@ async def casting_vote(ctx: DeskContext) -> Response:
         return await ask_to_confirm(ctx)
 
     def give_vote(client: Client, name: str) -> ActionResult:
-        return decisions.give_casting_vote(
+        return decision_rules.give_casting_vote(
             client, name, question_id, yes=vote == "yes", action_id=ctx.action_id
         )
 
@@ -82,7 +84,7 @@ async def runoff(ctx: DeskContext) -> Response:
     try:
         form = parse_runoff(ctx.form)
         plan = partial(
-            decisions.plan_runoff,
+            decision_rules.plan_runoff,
             first=form.first_round,
             name=form.name,
             ends=form.ends,
@@ -93,7 +95,7 @@ async def runoff(ctx: DeskContext) -> Response:
         planned = await ctx.desk.run(plan)
         if planned.sealed is not None:
             path = file_for(ctx.desk.folder, form.name)
-            await ctx.desk.run(lambda client: decisions.write_runoff(client, planned, path))
+            await ctx.desk.run(lambda client: decision_rules.write_runoff(client, planned, path))
             return redirect("/sealed", file=path.name)
         if not confirmed(ctx):
             return await ask_to_confirm(ctx)

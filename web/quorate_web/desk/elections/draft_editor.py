@@ -31,8 +31,8 @@ from quorate_office.elections import draft_places, drafting, set_drafts
 from quorate_office.elections.refusals import EndPassedError
 from quorate_office.elections.runoff import questions_to_repeat, sealed_terms
 from quorate_office.elections.usual_groups import usual_groups
-from quorate_office.nomination_records import Source, SourceKind, read_calls
-from quorate_office.nominations.calls import carry_call
+from quorate_office.nominating.calls import carry_call
+from quorate_office.nominations.records import Source, SourceKind, read_calls
 from quorate_office.refusal import Refused
 from quorate_office.roll import named_voters
 from quorate_office.roll.shares.units import UnitError

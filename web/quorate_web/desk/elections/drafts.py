@@ -14,10 +14,10 @@ from starlette.responses import Response
 from quorate_client import ActionResult, Client, LocalError, WrittenElection
 from quorate_common.sample_members import is_practice
 from quorate_counting.definition import Definition
-from quorate_office.capacity import capacity_warnings
 from quorate_office.elections import drafting
-from quorate_office.nomination_checks import draft_warnings
-from quorate_office.nomination_records import Source, SourceKind
+from quorate_office.elections.capacity import capacity_warnings
+from quorate_office.nominations.checks import draft_warnings
+from quorate_office.nominations.records import Source, SourceKind
 from quorate_office.roll import named_voters
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.electorates.writing import Progress

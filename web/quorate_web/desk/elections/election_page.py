@@ -31,13 +31,13 @@ from quorate_office.elections.closing import (
     doubt_about_closing,
     paper_deadline_after_closing,
 )
-from quorate_office.elections.decisions import standing
+from quorate_office.elections.decision_rules import standing
 from quorate_office.elections.runoff import default_name
 from quorate_office.elections.voters import missing_members
 from quorate_office.jobs.turnout import history
 from quorate_office.letters.wording import Wording
 from quorate_office.mail.untold import Untold
-from quorate_office.nomination_records import Call, find_call
+from quorate_office.nominations.records import Call, find_call
 from quorate_office.relay.officer import Progress
 from quorate_office.roll.directory import Member
 from quorate_office.roll.shares.units import weight_unit

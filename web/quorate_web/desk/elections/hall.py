@@ -4,8 +4,8 @@ from dataclasses import dataclass
 
 from starlette.responses import Response
 
-from quorate_office.lan import lan_url
-from quorate_office.qr_code import qr_svg
+from quorate_office.network.lan import lan_url
+from quorate_office.printing.qr_code import qr_svg
 from quorate_web.desk.request import DeskContext, offline_page
 from quorate_web.server.page import Page
 

@@ -22,11 +22,11 @@ from quorate_client import (
     WrittenElection,
 )
 from quorate_office.checks.continuous.troubles import Kind, Trouble
+from quorate_office.committees.register import new_year_offset_s
 from quorate_office.election_sets import interrupted_sets, join_parts
 from quorate_office.elections import practice
 from quorate_office.mail.untold import Untold
 from quorate_office.organisation.settings import Organisation
-from quorate_office.register import new_year_offset_s
 from quorate_office.sealed.election_files import announced_names, unannounced_files
 from quorate_proto.v1.election_pb2 import Election, Restore
 from quorate_proto.v1.office_pb2 import Draft, RollFreeze

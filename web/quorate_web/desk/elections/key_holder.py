@@ -28,9 +28,9 @@ from quorate_client import (
 )
 from quorate_common.messages import message_of
 from quorate_counting.definition import Definition
-from quorate_office.capacity import setup_warnings
 from quorate_office.election_sets import find_whole
 from quorate_office.elections import set_announcing
+from quorate_office.elections.capacity import setup_warnings
 from quorate_office.roll.directory import Member
 from quorate_office.roll.electorates.writing import Progress
 from quorate_office.sealed import announcing, key_holder, setups

@@ -7,8 +7,8 @@ from zoneinfo import ZoneInfo
 from starlette.responses import Response
 
 from quorate_client import Client
-from quorate_office import register
-from quorate_office.register import Record, Selection
+from quorate_office.committees import register
+from quorate_office.committees.register import Record, Selection
 from quorate_proto.v1.election_pb2 import Decision
 from quorate_web.desk.long_history import reads_all
 from quorate_web.desk.paging import TablePage, fetch_page

@@ -7,8 +7,8 @@ pages and the officer's folder.
 from functools import cache
 
 from quorate_client import SealedElection
+from quorate_office.checks.page_check import installed_trustee_page
 from quorate_office.jobs import relay as relay_job
-from quorate_office.page_check import installed_trustee_page
 from quorate_office.relay.officer import Progress, TrusteeRelay
 from quorate_proto.signing.encoding import digest
 from quorate_web.desk.mail.mail_state import mailer_for

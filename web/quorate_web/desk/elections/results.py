@@ -20,11 +20,11 @@ from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.publishing.sentences import Translate
 from quorate_office.election_sets import find_whole
-from quorate_office.named_votes import describe_roll_call, find_roll_call
 from quorate_office.publishing import find_publication, with_tellers
-from quorate_office.results import certificate_times
-from quorate_office.rounds import with_rounds
-from quorate_office.set_results import certificate_of_set, list_parts
+from quorate_office.results.fetching import certificate_times
+from quorate_office.results.named_votes import describe_roll_call, find_roll_call
+from quorate_office.results.parts import certificate_of_set, list_parts
+from quorate_office.results.rounds import with_rounds
 from quorate_web.desk.elections.code_count import read_disclosed
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.page import Page

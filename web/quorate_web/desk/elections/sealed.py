@@ -18,7 +18,7 @@ from quorate_client import (
     WrittenElection,
 )
 from quorate_client.files.io import read_file
-from quorate_office.capacity import setup_warnings
+from quorate_office.elections.capacity import setup_warnings
 from quorate_office.relay.officer import Progress as TrusteesProgress
 from quorate_office.relay.officer import TrusteeRelay
 from quorate_office.roll.directory import Member

@@ -11,8 +11,8 @@ from starlette.responses import Response
 
 from quorate_client import LocalError
 from quorate_common.messages import message_of
+from quorate_office.checks.page_check import installed_manifest
 from quorate_office.elections import manage
-from quorate_office.page_check import installed_manifest
 from quorate_office.sealed import actions, opening, setups
 from quorate_record.formats.archive import SUFFIX
 from quorate_record.formats.booth_manifest import hash_of

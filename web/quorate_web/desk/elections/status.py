@@ -25,7 +25,7 @@ from quorate_office.elections.runoff import needs_runoff
 from quorate_office.elections.state import AnnouncedElection
 from quorate_office.jobs.mail_status import MailState
 from quorate_office.publishing import read_publication
-from quorate_office.rounds import with_rounds
+from quorate_office.results.rounds import with_rounds
 from quorate_office.sealed.actions import signed_pages
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import Election

@@ -10,8 +10,8 @@ from typing import NamedTuple
 
 from quorate_counting.publishing.sentences import Translate
 from quorate_counting.questions import Question
-from quorate_office.elections.spellings import Spelling, WrittenQuestion
-from quorate_office.write_in_review import DecisionError, DecisionsById, Review
+from quorate_office.write_ins.review import DecisionError, DecisionsById, Review
+from quorate_office.write_ins.spellings import Spelling, WrittenQuestion
 from quorate_web.desk.fields import FieldError, FormError
 from quorate_web.server.form import Form
 from quorate_web.server.i18n import Text, lazy

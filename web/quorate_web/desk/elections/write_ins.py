@@ -13,8 +13,8 @@ from starlette.responses import RedirectResponse, Response
 
 from quorate_client import InvalidRequest, LocalError, NotDone, Unknown
 from quorate_counting.publishing.sections import Section, sections
-from quorate_office import write_in_review
-from quorate_office.write_in_review import DecisionError, Preview, Review
+from quorate_office.write_ins import review as write_in_review
+from quorate_office.write_ins.review import DecisionError, Preview, Review
 from quorate_web.desk.elections.write_in_form import (
     REST_INVALID,
     QuestionRows,

@@ -15,7 +15,7 @@ from starlette.types import ASGIApp, Receive, Scope, Send
 from quorate_client import LocalError
 from quorate_common.address import client_network
 from quorate_common.logs import once_a_minute
-from quorate_office.folder_pins import FolderDisplacedError
+from quorate_office.folder.pins import FolderDisplacedError
 from quorate_office.jobs.folder_watch import check_folder_in_place
 from quorate_web.desk.app import MAX_BODY_BYTES
 from quorate_web.desk.hosted import projector, roles, sign_in

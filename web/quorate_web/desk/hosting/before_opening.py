@@ -25,7 +25,7 @@ from quorate_office.checks.before_opening.checks import (
 from quorate_office.checks.before_opening.findings import Finding, Topic
 from quorate_office.checks.before_opening.runs import DEADLINE_S, Probe, RunCache
 from quorate_office.elections import practice
-from quorate_office.lan import lan_url
+from quorate_office.network.lan import lan_url
 from quorate_office.organisation.settings import load_password
 from quorate_office.sign_in import load_provider
 from quorate_web.desk.mail.mail_state import mailer_for, site_for

@@ -21,7 +21,6 @@ from starlette.responses import FileResponse, Response, StreamingResponse
 from quorate_client import LocalError, NotFound
 from quorate_counting.publishing.code_count import Way
 from quorate_office.accounts.model import EventKind
-from quorate_office.code_count import record_all_shown, record_shown
 from quorate_office.elections import practice
 from quorate_office.i18n import LANGUAGES
 from quorate_office.letters.mailing import PAPERS
@@ -30,6 +29,7 @@ from quorate_office.mail.meeting_mail import kinds_for
 from quorate_office.mail.printed import Printed
 from quorate_office.mail.printing import PAGES_FILE, TABLE_FILE, Letters, Order, prepare_letters
 from quorate_office.organisation.mail_account import SettingError
+from quorate_office.results.code_count import record_all_shown, record_shown
 from quorate_proto.v1.election_pb2 import Election
 from quorate_web.desk.account_log import record
 from quorate_web.desk.fields import FieldError

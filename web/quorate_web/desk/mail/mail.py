@@ -11,7 +11,6 @@ from dataclasses import dataclass
 from starlette.responses import Response
 
 from quorate_client import ElectionState, LocalError
-from quorate_office.code_count import record_practice_shown
 from quorate_office.election_sets import is_part, join_parts
 from quorate_office.elections import practice
 from quorate_office.jobs.mail import Run
@@ -22,6 +21,7 @@ from quorate_office.mail.meeting_mail import kinds_for
 from quorate_office.mail.queue import Listing
 from quorate_office.mail.singles import send_again
 from quorate_office.organisation.mail_account import MailAccount, SettingError
+from quorate_office.results.code_count import record_practice_shown
 from quorate_proto.v1.election_pb2 import Election
 from quorate_web.desk.fields import DeskForm, FieldError, FormError
 from quorate_web.desk.mail.mail_state import (

@@ -4,10 +4,10 @@ import asyncio
 from functools import partial
 from typing import NamedTuple
 
+from quorate_office.accounts.portal import portal_address
 from quorate_office.checks.before_opening.checks import check_portal, with_portal_needs
 from quorate_office.checks.before_opening.findings import Finding, Topic, Verdict
 from quorate_office.checks.before_opening.runs import Probe, RunCache
-from quorate_office.portal import portal_address
 from quorate_proto.v1.election_pb2 import Election
 from quorate_web.desk.mail.mail_state import site_for
 from quorate_web.desk.request import DeskContext

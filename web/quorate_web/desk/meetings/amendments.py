@@ -5,9 +5,9 @@ from collections.abc import Mapping, Sequence
 from starlette.responses import Response
 
 from quorate_client import Meeting, MeetingVote
-from quorate_office.agenda_numbers import amendments_to
 from quorate_office.meetings import amendments, votes
 from quorate_office.meetings.overview import Item
+from quorate_office.votes.agenda_numbers import amendments_to
 from quorate_web.desk.meetings.meeting_request import meeting_action, meeting_name, read_meeting
 from quorate_web.desk.meetings.screen import read_item
 from quorate_web.desk.request import DeskContext

@@ -13,16 +13,16 @@ from starlette.responses import Response
 from quorate_client import LocalError, Meeting, MeetingState, MeetingVote
 from quorate_common.messages import Message
 from quorate_common.sample_members import is_practice
-from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.jobs.secret_count import SecretCount
-from quorate_office.lan import lan_url
 from quorate_office.mail.singles import SingleMail
 from quorate_office.mail.untold import Untold
 from quorate_office.meetings import guards, votes
 from quorate_office.meetings.chair_overview import ChairOverview, read_chair_overview
 from quorate_office.meetings.hands import hands_name, objection_to_hands
 from quorate_office.meetings.overview import Item
-from quorate_office.qr_code import qr_svg
+from quorate_office.network.lan import lan_url
+from quorate_office.printing.qr_code import qr_svg
+from quorate_office.votes.agenda_numbers import vote_numbers
 from quorate_record.formats.charter import Charter
 from quorate_record.formats.meeting_vote import MIN_BALLOTS
 from quorate_web.desk.hosting.before_opening import Card, check_before_opening

@@ -10,7 +10,7 @@ from functools import partial
 from starlette.responses import Response
 
 from quorate_client import LocalError, MeetingVote, VoteState
-from quorate_office.elections import decisions, manage
+from quorate_office.elections import decision_rules, manage
 from quorate_office.elections.closing import Doubt
 from quorate_office.meetings import agenda, chairing, changes, rehearsal, votes
 from quorate_office.meetings.doubts import DoubtError
@@ -203,6 +203,6 @@ async def casting_vote(ctx: DeskContext) -> None:
     answer = ctx.form.value("answer")
     if answer not in {"yes", "no"}:
         raise DeskError(lazy("Choose how the chair has voted."))
-    give = partial(decisions.give_casting_vote, yes=answer == "yes", action_id=ctx.action_id)
+    give = partial(decision_rules.give_casting_vote, yes=answer == "yes", action_id=ctx.action_id)
     result = await ctx.desk.run(lambda client: give(client, vote, question))
     require(result)

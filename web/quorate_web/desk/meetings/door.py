@@ -18,7 +18,7 @@ from quorate_office.letters.mailing import LetterElection
 from quorate_office.meetings import door as office_door
 from quorate_office.meetings.door_lists import PeopleDetails, read_people_details
 from quorate_office.meetings.members import MeetingMembers, is_guest, is_scanned
-from quorate_office.qr_code import qr_svg
+from quorate_office.printing.qr_code import qr_svg
 from quorate_office.roll.cards import unended_meetings
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.shares.reading import Scale

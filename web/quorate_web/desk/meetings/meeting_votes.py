@@ -16,7 +16,6 @@ from quorate_client import (
     VoteResult,
 )
 from quorate_counting.definition import MAX_TITLE_BYTES
-from quorate_office.agenda_numbers import new_vote_name, vote_numbers
 from quorate_office.meetings import agenda, roll_calls, weighting
 from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.refusals import MeetingRefused
@@ -27,6 +26,7 @@ from quorate_office.meetings.rewording import (
     plan_rewording,
 )
 from quorate_office.meetings.votes import find_item, is_unopened, open_vote, retitled, title_for
+from quorate_office.votes.agenda_numbers import new_vote_name, vote_numbers
 from quorate_record.formats.meeting_vote import MIN_BALLOTS
 from quorate_record.meetings import VoteDraft
 from quorate_web.desk.elections.election_form import (

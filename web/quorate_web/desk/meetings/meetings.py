@@ -26,8 +26,8 @@ from quorate_counting.definition import (
 from quorate_counting.fields import QuestionError
 from quorate_counting.questions import MAX_TEXT_BYTES
 from quorate_counting.rules import Quorum
-from quorate_office.capacity import left_out_warnings
 from quorate_office.elections import practice
+from quorate_office.elections.capacity import left_out_warnings
 from quorate_office.elections.usual_groups import usual_groups
 from quorate_office.mail.untold import Untold
 from quorate_office.meetings import weighting

@@ -10,10 +10,10 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 from quorate_client import Client, LocalError, Meeting
-from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.meetings import minutes_notes
 from quorate_office.meetings.minutes import Minutes, read_minutes, read_saved_notes
 from quorate_office.meetings.minutes_page import write_minutes
+from quorate_office.votes.agenda_numbers import vote_numbers
 from quorate_web.desk.documents import document_response
 from quorate_web.desk.fields import FieldError, FormError
 from quorate_web.desk.meetings.meeting_request import (

@@ -22,10 +22,10 @@ from quorate_counting.naming import describe_answer
 from quorate_counting.publishing.sentences import Translate, display_names
 from quorate_counting.questions import Question
 from quorate_counting.written_names import split_answer
-from quorate_office.accepted_names import accepted_names
-from quorate_office.answer_lines import describe_reviewed_answer
 from quorate_office.meetings import turnout, votes, weighting
 from quorate_office.paper import Poll, marking
+from quorate_office.results.accepted_names import accepted_names
+from quorate_office.results.answer_lines import describe_reviewed_answer
 from quorate_record.write_in_review import Accepted
 from quorate_web.desk.meetings.meeting_request import read_names
 from quorate_web.desk.request import DeskContext

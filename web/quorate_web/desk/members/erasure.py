@@ -8,7 +8,7 @@ from pathlib import Path
 from starlette.responses import Response
 
 from quorate_client import Client, NotFound
-from quorate_office import register
+from quorate_office.committees import register
 from quorate_office.erasure import Eraser, Erasure, ErasureIncomplete, ErasureRefused
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.members import RollRefused

@@ -8,8 +8,8 @@ from starlette.responses import Response
 
 from quorate_client import LocalError, NotFound
 from quorate_common.messages import message_of
-from quorate_office.nomination_records import Source, SourceKind
-from quorate_office.nominations.calls import LiveCall
+from quorate_office.nominating.calls import LiveCall
+from quorate_office.nominations.records import Source, SourceKind
 from quorate_web.desk.fields import FieldError, FormError
 from quorate_web.desk.mail.portal_state import portal_for
 from quorate_web.desk.refusals import describe_error

@@ -12,12 +12,12 @@ from quorate_client.validation import from_microseconds
 from quorate_common.address import is_local_url
 from quorate_counting.people import awaits_candidates, elects_people
 from quorate_office.meetings.refusals import MeetingRefused
-from quorate_office.nomination_records import Source, forget_call, read_calls
-from quorate_office.nominations import calls, filling
-from quorate_office.nominations.ballots import Ballot
-from quorate_office.nominations.calls import LiveCall
-from quorate_office.nominations.letters import LETTERS_PER_PAGE, render_letters
-from quorate_office.nominations.overview import Overview, letter_readers, read_overview
+from quorate_office.nominating import calls, filling
+from quorate_office.nominating.ballots import Ballot
+from quorate_office.nominating.calls import LiveCall
+from quorate_office.nominating.letters import LETTERS_PER_PAGE, render_letters
+from quorate_office.nominating.overview import Overview, letter_readers, read_overview
+from quorate_office.nominations.records import Source, forget_call, read_calls
 from quorate_office.roll.directory import Directory, Member
 from quorate_web.desk.documents import document_response
 from quorate_web.desk.elections.election_form import usual_end

@@ -7,10 +7,10 @@ from functools import partial
 from starlette.responses import Response
 
 from quorate_client import LocalError, NotFound
-from quorate_office.nomination_records import Source
-from quorate_office.nominations import answers, proposals
-from quorate_office.nominations.calls import LiveCall
-from quorate_office.nominations.overview import Entry, OfficeOverview, Overview, read_overview
+from quorate_office.nominating import answers, proposals
+from quorate_office.nominating.calls import LiveCall
+from quorate_office.nominating.overview import Entry, OfficeOverview, Overview, read_overview
+from quorate_office.nominations.records import Source
 from quorate_office.roll.directory import Member
 from quorate_web.desk.fields import FieldError, FormError
 from quorate_web.desk.nominations.call_request import (

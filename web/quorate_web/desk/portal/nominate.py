@@ -19,10 +19,10 @@ from quorate_common.logs import once_a_minute
 from quorate_common.messages import Message, message_of
 from quorate_office.accounts.address import ANSWER_PATH, NOMINATE_PATH
 from quorate_office.election_toml.attachments import MAX_SOURCE_BYTES
-from quorate_office.nominations import answers, proposals
-from quorate_office.nominations.calls import LiveCall
-from quorate_office.nominations.links import NOMINEE_FIELD, TOKEN_FIELD, open_link
-from quorate_office.nominations.member_view import Candidacy, MemberView, read_member_view
+from quorate_office.nominating import answers, proposals
+from quorate_office.nominating.calls import LiveCall
+from quorate_office.nominating.links import NOMINEE_FIELD, TOKEN_FIELD, open_link
+from quorate_office.nominating.member_view import Candidacy, MemberView, read_member_view
 from quorate_office.roll.directory import Directory, Member
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.portal.request import BUSY, MemberThreads, PortalView, Visit, portal_page

@@ -17,13 +17,13 @@ from quorate_counting.answers import Answer
 from quorate_counting.paper import named_choices
 from quorate_counting.publishing.sentences import Translate
 from quorate_counting.written_names import split_answer, written_votes
-from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.instructions.former_wordings import FormerWording, FormerWordings
 from quorate_office.instructions.instruction import Instruction
 from quorate_office.letters.proxy_form import wording_digest
 from quorate_office.meetings.absence import MAX_TEXT_CHARS, describe, instruct, instructable
 from quorate_office.meetings.proxy_requests import Request
 from quorate_office.meetings.votes import is_unopened
+from quorate_office.votes.agenda_numbers import vote_numbers
 from quorate_web.desk.fields import FieldError, FormError
 from quorate_web.server.ballot_form import SOMEBODY_ELSE, BallotQuestion, lay_out, read_ballot
 from quorate_web.server.form import Form

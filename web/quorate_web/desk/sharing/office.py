@@ -8,8 +8,8 @@ from starlette.responses import Response
 
 from quorate_counting.publishing.code_count import Way
 from quorate_office import sharing
-from quorate_office.code_count import record_all_shown
 from quorate_office.jobs.mail_status import MailState, read_saved_mail
+from quorate_office.results.code_count import record_all_shown
 from quorate_web.desk.hosting.guides import installation_of
 from quorate_web.desk.request import DeskContext, confirmed, desk_page, offline_page
 from quorate_web.desk.state import DeskSite

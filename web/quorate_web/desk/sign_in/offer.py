@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from quorate_office import sign_in
 from quorate_office.elections import practice
-from quorate_office.qr_code import qr_svg
+from quorate_office.printing.qr_code import qr_svg
 from quorate_web.desk.request import DeskContext
 from quorate_web.desk.state import DeskSite
 

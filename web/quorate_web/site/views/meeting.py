@@ -36,7 +36,7 @@ from quorate_client.files.ballot_file import SavedBallot, encode_ballot
 from quorate_counting.answers import Answer
 from quorate_counting.paper import complete
 from quorate_office.meetings.members import door_code
-from quorate_office.qr_code import qr_svg
+from quorate_office.printing.qr_code import qr_svg
 from quorate_record.meetings import MAX_PROXIES_HELD, card_name
 from quorate_web.server import messages
 from quorate_web.server.ballot_form import AnswerError

@@ -25,9 +25,9 @@ from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sections import Section, sections
 from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.publishing import describe_sealed, read_publication
-from quorate_office.results import FormatEnd, certificate_times
-from quorate_office.rounds import add_rounds, published_runoffs
-from quorate_office.set_results import certificate_of_set, describe_parts, removed_names
+from quorate_office.results.fetching import FormatEnd, certificate_times
+from quorate_office.results.parts import certificate_of_set, describe_parts, removed_names
+from quorate_office.results.rounds import add_rounds, published_runoffs
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.record_pb2 import GetSealedElectionResponse

@@ -25,8 +25,8 @@ from quorate_counting.publishing.verdict import announcement
 from quorate_counting.questions import Question
 from quorate_office.i18n import translations
 from quorate_office.letters.agenda import one_line
-from quorate_office.named_votes import describe_roll_call, find_roll_call
-from quorate_office.results import read_publication
+from quorate_office.results.fetching import read_publication
+from quorate_office.results.named_votes import describe_roll_call, find_roll_call
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_table import escape_formulas
 from quorate_office.roll.directory import Directory

@@ -5,10 +5,10 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from quorate_counting.questions import Question
-from quorate_office.nomination_records import Nomination
-from quorate_office.nominations.answers import max_statement_bytes
-from quorate_office.nominations.calls import LiveCall
-from quorate_office.nominations.filling import preview
+from quorate_office.nominating.answers import max_statement_bytes
+from quorate_office.nominating.calls import LiveCall
+from quorate_office.nominating.filling import preview
+from quorate_office.nominations.records import Nomination
 from quorate_office.roll.directory import Member
 
 

@@ -8,8 +8,8 @@ from unicodedata import normalize
 from quorate_client.errors import local_error
 from quorate_counting.display import visible
 from quorate_office.meetings.walk_ins import look_alikes
-from quorate_office.nomination_records import Nomination, Proposal, short_digest
-from quorate_office.nominations.calls import LiveCall
+from quorate_office.nominating.calls import LiveCall
+from quorate_office.nominations.records import Nomination, Proposal, short_digest
 from quorate_office.roll.directory import Directory, Member
 from quorate_proto.signing.confusables import name_key
 from quorate_proto.signing.folding import fold

@@ -24,8 +24,8 @@ from quorate_counting.registry import METHODS
 from quorate_office.election_toml import Table, question_settings
 from quorate_office.election_toml.attachments import prepare_statement
 from quorate_office.elections.refusals import EndPassedError
-from quorate_office.nomination_records import Nomination
-from quorate_office.nominations.calls import LiveCall
+from quorate_office.nominating.calls import LiveCall
+from quorate_office.nominations.records import Nomination
 from quorate_office.roll.similarity import is_variant
 from quorate_proto.signing.confusables import name_key
 

@@ -4,12 +4,12 @@ from collections.abc import Iterable
 
 from quorate_office.accounts.address import NOMINATE_PATH
 from quorate_office.letters.wording import Wording
-from quorate_office.nominations.calls import LiveCall
-from quorate_office.nominations.links import format_token, token_of
-from quorate_office.nominations.notices import Notice, news_by_login
+from quorate_office.nominating.calls import LiveCall
+from quorate_office.nominating.links import format_token, token_of
+from quorate_office.nominating.notices import Notice, news_by_login
 from quorate_office.organisation.settings import Organisation
-from quorate_office.print_templates import print_template
-from quorate_office.qr_code import qr_svg
+from quorate_office.printing.qr_code import qr_svg
+from quorate_office.printing.templates import print_template
 from quorate_office.roll.directory import Member
 
 LETTERS_PER_PAGE = 500
@@ -36,7 +36,7 @@ def render_letters(
                 "qr_code": qr_svg(notice.link),
             }
         )
-    return print_template("nominations/letter.html", organisation.language).render(
+    return print_template("nominating/letter.html", organisation.language).render(
         language=organisation.language,
         text=Wording(organisation.language),
         title=live.ballot.title,

@@ -10,7 +10,7 @@ from quorate_counting.display import isolated
 from quorate_counting.publishing.certificate import NamedVotes
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sentences import Translate, format_weight
-from quorate_office.roll_call import Entry, RollCall, read_roll_call
+from quorate_office.results.roll_call import Entry, RollCall, read_roll_call
 
 MAX_LISTED = 1000
 """The most names in a mail or on a desk page, in all questions together. Printouts have all."""

@@ -16,8 +16,8 @@ from quorate_counting.rounds import says_runoff
 from quorate_office.letters.mailing import under_way
 from quorate_office.mail.packing import room_to_gain
 from quorate_office.mail.queue import MailQueue
-from quorate_office.nomination_checks import draft_warnings
-from quorate_office.nomination_records import Source, SourceKind
+from quorate_office.nominations.checks import draft_warnings
+from quorate_office.nominations.records import Source, SourceKind
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import codes_in

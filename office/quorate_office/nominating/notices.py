@@ -14,9 +14,9 @@ from quorate_common import sample_members
 from quorate_office.i18n import Edge, translations
 from quorate_office.letters.wording import Wording
 from quorate_office.mail.message import Mail, one_line
-from quorate_office.nomination_records import Nomination, Proposal, short_digest
-from quorate_office.nominations.calls import LiveCall
-from quorate_office.nominations.links import NOMINEE_FIELD, link_of
+from quorate_office.nominating.calls import LiveCall
+from quorate_office.nominating.links import NOMINEE_FIELD, link_of
+from quorate_office.nominations.records import Nomination, Proposal, short_digest
 from quorate_office.organisation.settings import Organisation
 from quorate_office.relay.turn_mail import compose_note
 from quorate_office.roll.directory import Member

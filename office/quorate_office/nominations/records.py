@@ -1,4 +1,4 @@
-"""Calls for nominations as the officers' store has them. `nominations/` has their workflows.
+"""Calls for nominations as the officers' store has them. `nominating/` has their workflows.
 
 A *call* asks members for candidates for some questions, its *offices*. A *nomination* is one person
 for one office. Each member who names that person makes a *proposal*.

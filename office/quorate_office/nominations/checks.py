@@ -9,7 +9,7 @@ from quorate_client.validation import from_microseconds
 from quorate_common.messages import Message
 from quorate_counting.people import awaits_candidates
 from quorate_counting.questions import Question
-from quorate_office.nomination_records import (
+from quorate_office.nominations.records import (
     Call,
     Records,
     Source,

@@ -34,8 +34,8 @@ from quorate_office.elections import drafting
 from quorate_office.elections.set_drafts import join_definitions
 from quorate_office.meetings.agenda import reword_vote
 from quorate_office.meetings.votes import is_unopened
-from quorate_office.nomination_checks import keyed_questions, meeting_questions
-from quorate_office.nomination_records import Source, SourceKind, question_key
+from quorate_office.nominations.checks import keyed_questions, meeting_questions
+from quorate_office.nominations.records import Source, SourceKind, question_key
 from quorate_office.roll import named_voters
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.sealed import setups

@@ -1,7 +1,7 @@
 """Counts, for one election, the codes that a hosted desk showed or redirected.
 
 Rule 1. There is a number only if it is complete: the desk has counted since before the election's
-        codes existed, and no restore or repair may have lost a row of `disclosures.py`.
+        codes existed, and no restore or repair may have lost a row of `accounts.disclosures`.
 Rule 2. A redirection counts from LOOK_BACK_DAYS before the announcement until voting ends.
 Rule 3. A member counts once, and is left out only if they are known to have no code here.
 Rule 4. Nothing here reads who has voted.
@@ -19,15 +19,15 @@ from quorate_client.acting import acting_officer
 from quorate_client.sealed.definition import added_voters
 from quorate_counting.definition import ELECTION_CODES
 from quorate_counting.publishing.code_count import NO_DESK, CodeCount, NoCount, Recipient, Way
-from quorate_office.accounts.store import AccountStore
-from quorate_office.disclosures import (
+from quorate_office.accounts.disclosures import (
     ANY_ELECTION,
     EVERYBODY,
     LASTING,
     latest_numbers,
     record_disclosure,
 )
-from quorate_office.paper_tellers import cluster_id
+from quorate_office.accounts.store import AccountStore
+from quorate_office.results.tellers import cluster_id
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.electorates.announced import Electorate

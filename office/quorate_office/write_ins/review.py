@@ -1,6 +1,6 @@
 """The officer's review of an election's write-ins: read them, preview the result, and sign.
 
-`elections/spellings.py` compares the names. A counted election's ballots never change, so the same
+`spellings.py` compares the names. A counted election's ballots never change, so the same
 decisions give the result that the preview has shown.
 """
 
@@ -27,16 +27,16 @@ from quorate_counting.publishing.question_wording import wording
 from quorate_counting.publishing.sentences import CountWording, Translate, untranslated
 from quorate_counting.result import Result
 from quorate_counting.write_ins import count_excess
-from quorate_office.elections.spellings import (
+from quorate_office.meetings.write_ins import confirm_reviewed
+from quorate_office.refusal import Refused
+from quorate_office.results.fetching import fetch_publication
+from quorate_office.write_ins.spellings import (
     Decisions,
     WrittenQuestion,
     compare_spellings,
     find_doubts,
     find_problems,
 )
-from quorate_office.meetings.write_ins import confirm_reviewed
-from quorate_office.refusal import Refused
-from quorate_office.results import fetch_publication
 from quorate_proto.signing.encoding import to_json
 from quorate_record.resemblance import count_unlike
 from quorate_record.write_in_review import MAX_REVIEW_BYTES, Accepted

@@ -12,8 +12,9 @@ from quorate_client.errors import local_error
 from quorate_client.validation import from_microseconds
 from quorate_counting.questions import Question
 from quorate_office.elections.drafting import draft_or_empty
-from quorate_office.nomination_checks import locate_offices
-from quorate_office.nomination_records import (
+from quorate_office.nominating.ballots import Ballot, read_ballot
+from quorate_office.nominations.checks import locate_offices
+from quorate_office.nominations.records import (
     Call,
     Nomination,
     Office,
@@ -22,7 +23,6 @@ from quorate_office.nomination_records import (
     SourceKind,
     forget_call,
 )
-from quorate_office.nominations.ballots import Ballot, read_ballot
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.store.locks import retrying
 

@@ -1,6 +1,6 @@
 """Casts the ballots of a bundle, and writes each outcome to the bundle's log.
 
-`bundle.py` describes both files. A run sends only the ballots that have no outcome in the log, so
+`files.py` describes both files. A run sends only the ballots that have no outcome in the log, so
 repeating it continues where it stopped.
 """
 
@@ -26,7 +26,7 @@ from quorate_client import (
     reading_with,
 )
 from quorate_client.validation import REQUEST_ID_BYTES
-from quorate_office.bundle import BundleLog, Line, PlainLine, SealedLine
+from quorate_office.bundles.files import BundleLog, Line, PlainLine, SealedLine
 from quorate_proto.signing.confusables import spellings
 from quorate_record.formats.definition import Definition
 

@@ -15,9 +15,9 @@ from quorate_common.address import is_local_url
 from quorate_office.mail.planning import first_state
 from quorate_office.mail.queue import Delivery, Kind, MailQueue, State, new_token
 from quorate_office.mail.runs import Runs
-from quorate_office.nomination_records import Call, short_digest
-from quorate_office.nominations.calls import LiveCall
-from quorate_office.nominations.notices import News, address_of
+from quorate_office.nominating.calls import LiveCall
+from quorate_office.nominating.notices import News, address_of
+from quorate_office.nominations.records import Call, short_digest
 from quorate_office.roll.directory import Member
 
 _PUBLIC_LINK = "public"

@@ -15,8 +15,8 @@ from quorate_counting.answers import Answer
 from quorate_counting.display import isolated
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sentences import Translate, untranslated
-from quorate_office.accepted_names import accepted_names
-from quorate_office.answer_lines import AnswerLine, answer_line
+from quorate_office.results.accepted_names import accepted_names
+from quorate_office.results.answer_lines import AnswerLine, answer_line
 from quorate_proto.signing.encoding import from_json
 from quorate_proto.signing.folding import fold
 from quorate_proto.v1.election_pb2 import Election

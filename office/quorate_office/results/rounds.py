@@ -6,7 +6,7 @@ from dataclasses import replace
 from quorate_client import Client, ElectionState, reading_with
 from quorate_counting.publishing.publication import OtherRound, Publication, RoundStage
 from quorate_counting.rounds import open_questions
-from quorate_office.results import find_publication
+from quorate_office.results.fetching import find_publication
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import Election, GetRoundsResponse, Round
 

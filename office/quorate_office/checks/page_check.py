@@ -16,10 +16,10 @@ from importlib.util import find_spec
 from pathlib import Path
 
 from quorate_client import LocalError, NotDone
-from quorate_office import http_client
-from quorate_office.browser_disguise import decode, headers_for
-from quorate_office.http_client import Connection, ProtocolError
-from quorate_office.tls import system_context
+from quorate_office.checks.browser_disguise import decode, headers_for
+from quorate_office.network import http_client
+from quorate_office.network.http_client import Connection, ProtocolError
+from quorate_office.network.tls import system_context
 from quorate_record.formats import trustee_page
 from quorate_record.formats.booth_manifest import (
     INDEX,

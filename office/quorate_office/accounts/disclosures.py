@@ -6,7 +6,7 @@ Rule 2. A row has members' roll numbers and no names, so erasing a member lowers
 Rule 3. Only a hosted desk knows its officer. Anybody else has the folder, and so every code.
 Rule 4. A member who is removed and added again gets a new number, and keeps their disclosures.
 
-`code_count.py` adds the rows up for an election.
+`results/code_count.py` adds the rows up for an election.
 """
 
 import json

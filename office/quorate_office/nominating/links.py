@@ -11,8 +11,8 @@ from base64 import b32decode, b32encode
 
 from quorate_client import NotFound
 from quorate_office.accounts.address import NOMINATE_PATH
-from quorate_office.nomination_records import Call, Records
-from quorate_office.nominations.calls import LiveCall
+from quorate_office.nominating.calls import LiveCall
+from quorate_office.nominations.records import Call, Records
 from quorate_office.roll.directory import Directory, Member
 
 TOKEN_FIELD = "code"  # noqa: S105 - mail servers' replies lose a field of this name; see `clean_reply`

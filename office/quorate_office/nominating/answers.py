@@ -8,10 +8,10 @@ from quorate_common.attachments import MAX_STATEMENT_FILE_BYTES
 from quorate_counting.details import MAX_STATEMENT_BYTES
 from quorate_counting.display import visible
 from quorate_office.election_toml.attachments import Attachment, prepare_photo
-from quorate_office.nomination_records import Nomination, State
-from quorate_office.nominations.ballots import Ballot
-from quorate_office.nominations.calls import LiveCall
-from quorate_office.nominations.proposals import tidy_line
+from quorate_office.nominating.ballots import Ballot
+from quorate_office.nominating.calls import LiveCall
+from quorate_office.nominating.proposals import tidy_line
+from quorate_office.nominations.records import Nomination, State
 
 MAX_REASON_CHARS = 200
 MAX_CALL_PHOTO_BYTES = 32 << 20

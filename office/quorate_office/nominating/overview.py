@@ -7,13 +7,13 @@ from typing import NamedTuple
 from quorate_client import NotFound
 from quorate_counting.questions import Question
 from quorate_office.mail.queue import FAILED, PENDING, Delivery, State
-from quorate_office.nomination_records import Call, Nomination
-from quorate_office.nominations.ballots import Ballot
-from quorate_office.nominations.calls import LiveCall
-from quorate_office.nominations.filling import plan_slate
-from quorate_office.nominations.mailing import MailReport, read_report
-from quorate_office.nominations.notices import address_of, news_by_login
-from quorate_office.nominations.proposals import suggest_members
+from quorate_office.nominating.ballots import Ballot
+from quorate_office.nominating.calls import LiveCall
+from quorate_office.nominating.filling import plan_slate
+from quorate_office.nominating.mailing import MailReport, read_report
+from quorate_office.nominating.notices import address_of, news_by_login
+from quorate_office.nominating.proposals import suggest_members
+from quorate_office.nominations.records import Call, Nomination
 from quorate_office.roll.directory import Member
 
 MAX_SUGGESTED_NAMES = 100

@@ -1,0 +1,1 @@
+"""A committee's decisions by e-mail, and their register."""

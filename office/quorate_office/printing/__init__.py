@@ -1,0 +1,1 @@
+"""The templates and QR codes of printed pages."""

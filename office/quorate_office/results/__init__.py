@@ -1,0 +1,1 @@
+"""Reads results, and the facts that the officers' store adds to them."""

@@ -1,0 +1,1 @@
+"""Finds what a name stands for, and says which step comes next."""
