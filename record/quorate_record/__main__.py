@@ -46,11 +46,11 @@ def _run_audit_command(args: Namespace) -> int:
     from quorate_record import evidence  # noqa: PLC0415
     from quorate_record.audit import report as audit_report  # noqa: PLC0415
     from quorate_record.audit import roll  # noqa: PLC0415
-    from quorate_record.audit_request import AuditRequest, run_audit  # noqa: PLC0415
+    from quorate_record.audit_request import AuditRequest, audit_files  # noqa: PLC0415
     from quorate_record.formats import archive  # noqa: PLC0415
     from quorate_record.formats.definition import parse_fingerprint  # noqa: PLC0415
 
-    report = run_audit(
+    reports = audit_files(
         AuditRequest(
             records=_read_files(args.record, archive.MAX_BYTES),
             e=parse_fingerprint(args.fingerprint) if args.fingerprint else b"",
@@ -62,10 +62,10 @@ def _run_audit_command(args: Namespace) -> int:
     )
     now_us = time.time_ns() // 1000
     if args.json:
-        sys.stdout.write(audit_report.dump_json(audit_report.as_json(report, now_us)) + "\n")
+        sys.stdout.write(audit_report.dump_json(audit_report.all_as_json(reports, now_us)) + "\n")
     else:
-        sys.stdout.write(audit_report.as_text(report, now_us))
-    return audit_report.exit_status(report)
+        sys.stdout.write(audit_report.all_as_text(reports, now_us))
+    return max(map(audit_report.exit_status, reports))
 
 
 def _run_verify_command(args: Namespace) -> int:
@@ -113,7 +113,7 @@ def _build_parser() -> ArgumentParser:
     commands = parser.add_subparsers(required=True, metavar="COMMAND")
 
     audit = commands.add_parser("audit", help="check every signature, rule and count in a record")
-    audit.add_argument("record", nargs="+", help="the record; several copies are compared")
+    audit.add_argument("record", nargs="+", help="the record, its copies, or one for each ballot")
     audit.add_argument("--fingerprint", help="the election fingerprint, from a letter or the link")
     audit.add_argument(
         "--ca", metavar="HASH", help="the hash of the CA's key, if you have no fingerprint"

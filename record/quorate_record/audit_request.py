@@ -1,7 +1,8 @@
 """A complete audit: one or more copies of a record, with evidence, receipts and voter lists.
 
-`quorate audit` calls `run_audit`. It audits each copy by itself, compares the copies, and then
-checks the other files against the first copy of the requested election.
+`run_audit` audits each copy by itself, compares the copies, and then
+checks the other files against the first copy of the requested election. With a set's fingerprint,
+`audit_files` does that for each part.
 
 Rule 1: evidence blames a party only if the signed files of a record confirm it.
 Rule 2: copies of one record must agree. If they differ, those who signed both versions are at
@@ -15,12 +16,15 @@ signed head, and the files that are specific to a copy. But a review of write-in
 decide a result before any node signs them, so those rows must agree too.
 """
 
-from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
 from itertools import combinations, pairwise
+from pathlib import Path
 from typing import cast
 
 from quorate_common.files.parsing import decode_text
+from quorate_common.files.reading import read_bytes
 from quorate_proto.signing.encoding import from_json
 from quorate_record.audit import roll
 from quorate_record.audit.audit import Progress, audit
@@ -35,8 +39,10 @@ from quorate_record.evidence import (
     verify_evidence,
 )
 from quorate_record.evidence import read as parse_evidence
-from quorate_record.formats import archive
+from quorate_record.formats import archive, part_list
 from quorate_record.formats.ballots import Receipt
+from quorate_record.formats.definition import Definition, format_fingerprint
+from quorate_record.formats.part_list import PartList
 
 _PER_COPY_FILES = frozenset({archive.CONTENTS, archive.CERTIFICATES})
 _SIGNATURE_FIELDS: Mapping[str, str] = {
@@ -107,6 +113,64 @@ class AuditRequest:
     letters: Mapping[str, bytes] = field(default_factory=dict[str, bytes])
     evidence: Mapping[str, bytes] = field(default_factory=dict[str, bytes])
     receipts: Mapping[str, bytes] = field(default_factory=dict[str, bytes])
+
+
+def audit_files(request: AuditRequest, progress: Progress | None = None) -> list[Report]:
+    """Return a report for each election among the records: one, unless they are parts of a set.
+
+    The names of the records are paths, beside which the set's list is looked for.
+    Raises ValueError.
+    """
+    records = {
+        name: written
+        for name, written in request.records.items()
+        if Path(name).suffix != part_list.SUFFIX
+    }
+    if not records:
+        raise ValueError(f"name the records too, whose names end with {archive.SUFFIX}")
+    parts = _find_part_list(list(map(Path, request.records)), request.e)
+    if parts is None:
+        return [run_audit(replace(request, records=records), progress)]
+
+    copies_by_hash = dict[bytes, dict[str, bytes]]()
+    for name, written in records.items():
+        copies_by_hash.setdefault(_election_hash(written), {})[name] = written
+    if request.letters and len(copies_by_hash) > 1:
+        raise ValueError("each ballot has its own list of voters; give --roll with one record")
+    reports = list[Report]()
+    for election_hash, copies in copies_by_hash.items():
+        if election_hash not in parts.hashes:
+            reports.append(run_audit(replace(request, records=copies), progress))
+            continue
+        report = run_audit(replace(request, records=copies, e=election_hash), progress)
+        report.anchor = (
+            f"this is ballot {parts.hashes.index(election_hash) + 1} of {len(parts.hashes)} in the "
+            f"election that you named: {format_fingerprint(parts.hash)}"
+        )
+        reports.append(report)
+    return reports
+
+
+def _find_part_list(files: Sequence[Path], fingerprint: bytes) -> PartList | None:
+    """Return the list with this fingerprint from the files' folders.
+
+    Its name does not matter, since browsers rename downloads, and no other list has that hash.
+    """
+    for folder in {file.parent for file in files}:
+        for path in filter(Path.is_file, folder.glob(f"*{part_list.SUFFIX}")):
+            with suppress(OSError, ValueError):
+                parts = PartList.read(read_bytes(path, part_list.MAX_BYTES))
+                if parts.has_fingerprint(fingerprint):
+                    return parts
+    return None
+
+
+def _election_hash(written: bytes) -> bytes:
+    """Return the hash of a record's definition, or b"" if the audit will find it unreadable."""
+    try:
+        return Definition.read(archive.read(written)[archive.DEFINITION]).e
+    except (KeyError, ValueError):
+        return b""
 
 
 def run_audit(request: AuditRequest, progress: Progress | None = None) -> Report:

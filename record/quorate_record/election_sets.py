@@ -1,7 +1,7 @@
 """The terms of a set: separate elections, its parts, which officers and members meet as one.
 
-Each part has its own definition, electorate and record, and none of these mentions the set. So an
-audit needs nothing from this module.
+Each part has its own definition, electorate and record, and none of these mentions the set. An
+audit needs only the `PartList`.
 """
 
 from dataclasses import dataclass
@@ -9,8 +9,9 @@ from typing import NamedTuple, Self
 
 from quorate_proto.signing.confusables import MAX_NAME_BYTES
 from quorate_proto.signing.electorate import ID_BYTES
-from quorate_proto.signing.encoding import FieldReader, digest, from_json, tag, to_base64, to_json
+from quorate_proto.signing.encoding import FieldReader, from_json, to_base64, to_json
 from quorate_record.formats.definition import HASH_BYTES, MAX_TITLE_BYTES, PUBLIC_KEY_BYTES
+from quorate_record.formats.part_list import PartList
 
 MAX_PARTS = 50
 MAX_BALLOTS_PER_MEMBER = 4
@@ -55,9 +56,14 @@ class SetTerms:
         return bool(self.signing_key)
 
     @property
+    def part_list(self) -> PartList:
+        """What an auditor needs beside the parts' records."""
+        return PartList(tuple(part.definition_hash for part in self.parts))
+
+    @property
     def hash(self) -> bytes:
         """The hash of all parts' definitions. Invitations have its start as their fingerprint."""
-        return digest(tag("election-set") + b"".join(part.definition_hash for part in self.parts))
+        return self.part_list.hash
 
     @property
     def written(self) -> bytes:

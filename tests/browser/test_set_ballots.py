@@ -302,6 +302,12 @@ def test_booth_shows_no_ballot_that_the_fingerprint_does_not_cover(council, unio
     sees(page, "This is not the election on your letter")
 
 
+def downloaded(page, role):
+    with page.expect_download() as download:
+        page.get_by_role(role, name="Download the list of fingerprints").click()
+    return download.value.path().read_bytes()
+
+
 @extended
 @pytest.mark.parametrize("kind", [HELD])
 def test_result_has_all_districts_and_checks_both_votes(council, union, congress, phone):
@@ -353,6 +359,15 @@ def test_result_has_all_districts_and_checks_both_votes(council, union, congress
 
     elsewhere = phone(mailed)
     expect(elsewhere.locator("#own-votes")).to_contain_text("This browser cannot check your vote")
+
+    terms = congress.do(union.client.find_set, congress.name).terms
+    elsewhere.locator(".set-part > .hint a").nth(1).click()
+    elsewhere.get_by_text("Download and check").click()
+    sees(elsewhere, "Each ballot of this election has its own record")
+    assert downloaded(elsewhere, "link") == terms.part_list.written
+    elsewhere.get_by_role("link", name="Verify this election").first.click()
+    sees(elsewhere, f"--fingerprint {format_fingerprint(terms.hash)}", "verification")
+    assert downloaded(elsewhere, "button") == terms.part_list.written
 
 
 @extended

@@ -136,6 +136,9 @@ def test_secret_ballots_go_from_the_form_to_their_deletion_with_one_step_each(un
     officer.press("Count the votes", {"passphrase": words, **SURE})
     eventually(lambda: "Certificate to print" in show(officer, name), "all are counted")
     assert re.search("Common questions.*Ann.*North.*Nia.*South.*Sal", officer.text)
+    assert "Download the list of fingerprints" in officer.text
+    part_list = officer.browser.get("/record/parts", params={"name": name})
+    assert part_list.content == union.client.find_set(name).terms.part_list.written
 
     officer.press("Confirm the result", SURE)
     assert not key_holder.find_key(union.client, union.folder, name).exists

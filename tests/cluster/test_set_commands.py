@@ -153,7 +153,10 @@ def test_secret_set_from_its_file_to_its_audits(union, officer, server):
     audits = re.findall(r"quorate audit .*", fetched)
     assert len(audits) == 3
     for command in audits:
+        assert command.endswith(fingerprint)
         officer.type(*shlex.split(command)[1:])
+    fetched = officer.type("record", "fetch", NORTH, "--fingerprint", fingerprint, "-o", "north")
+    assert "north.qparts" in fetched
     officer.type("election", "delete", NAME, "--yes")
     assert all(part["delete_time"] for part in officer.ask("election", "show", NAME)["parts"])
 

@@ -11,6 +11,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from quorate_cli.commands.election.restored import restore_note
 from quorate_cli.commands.trustee.workdir import KEY_SUFFIX, WordsOption, Workdir, now_us
+from quorate_cli.commands.verify import find_parts
 from quorate_cli.commands.vote_sealed import find_election
 from quorate_cli.options.access import HINT
 from quorate_cli.options.common import (
@@ -28,20 +29,22 @@ from quorate_cli.output.ballots import file_named_after
 from quorate_cli.output.console import command_line
 from quorate_cli.output.outcomes import Deleted
 from quorate_cli.output.progress import download_progress, electorate_progress
-from quorate_client import ElectionSet, LocalError, NotFound, SealedElection
+from quorate_client import LocalError, NotFound, SealedElection
 from quorate_client.files.io import read_file_or_pipe
+from quorate_client.files.output import PART_LIST, write_output
 from quorate_client.keys import load_private_keys
 from quorate_client.sealed.files import read_record
 from quorate_client.sync import download_record
+from quorate_common.files.writing import is_stream
 from quorate_proto.signing.encoding import from_base64
 from quorate_record.audit import report as audit_report
 from quorate_record.audit.audit import audit
 from quorate_record.audit.audit import witness as sign_as_witness
 from quorate_record.audit.report import verdict
 from quorate_record.audit.roll import MAX_LIST_BYTES
-from quorate_record.audit_request import AuditRequest, run_audit
+from quorate_record.audit_request import AuditRequest, audit_files
 from quorate_record.evidence import MAX_BYTES as MAX_EVIDENCE_BYTES
-from quorate_record.formats import archive
+from quorate_record.formats import archive, part_list
 from quorate_record.formats.archive import MAX_BYTES as MAX_RECORD_BYTES
 from quorate_record.formats.archive import SUFFIX
 from quorate_record.formats.definition import HASH_BYTES, format_fingerprint, parse_fingerprint
@@ -88,55 +91,45 @@ def fetch(  # noqa: PLR0913 - one argument per option
     Where few voters have the same share, you get the members' copy. It has hashes in place of the
     opened votes, so it checks a ballot, but allows no recount.
 
+    An election by district has a record for each ballot. A list of their fingerprints is saved
+    beside them, with which the audit checks them against the fingerprint in the invitations.
+
     Example: quorate record fetch board
     """
     if key is not None:
         settings.readers.extend(_signing_keys(key, words_from))
-    try:
-        election = _require_sealed_election(settings, name, fingerprint)
-    except NotFound:
-        with settings.query_client() as client:
-            election_set = client.find_set(name)
-        if election_set is None or election_set.name != name or not election_set.terms.is_sealed:
-            raise
-        if target is not None:
-            raise typer.BadParameter("each ballot has its own record; leave out --output") from None
-        _fetch_set(settings, election_set, fingerprint, full=full)
-        return
-    path = target or file_named_after(election.definition, SUFFIX)
-    document, lines = _download(settings, name, election, path, full=full)
-    lines.append("to audit it, with the fingerprint from a voter's letter:")
-    lines.append(f"  {command_line('quorate', 'audit', str(path))} --fingerprint FINGERPRINT")
-    console.print_result(document, *lines, as_json=settings.json)
-
-
-def _fetch_set(
-    settings: Settings, election_set: ElectionSet, fingerprint: str | None, *, full: bool
-) -> None:
-    """Download each part's record. A voter's letter has the fingerprint that covers them all."""
-    terms = election_set.terms
-    if fingerprint is not None and not terms.hash.startswith(parse_fingerprint(fingerprint)):
-        raise LocalError(f"{election_set.name} has another fingerprint; check what you typed")
-    documents = list[dict[str, object]]()
+    fingerprints, parts = find_parts(settings, name, fingerprint)
+    is_whole_set = name not in fingerprints
+    if is_whole_set and target is not None:
+        raise typer.BadParameter("each ballot has its own record; leave out --output")
+    documents = dict[str, dict[str, object]]()
     lines = list[str]()
-    paths = set[Path]()
-    announced = {part.name for part in election_set.parts}
-    for number, part in enumerate(terms.parts, 1):
-        if part.name not in announced:
-            continue
-        part_fingerprint = format_fingerprint(part.definition_hash)
-        election = _require_sealed_election(settings, part.name, part_fingerprint)
-        path = file_named_after(election.definition, SUFFIX)
+    paths = list[Path]()
+    for part_name, part_fingerprint in fingerprints.items():
+        election = _require_sealed_election(settings, part_name, part_fingerprint)
+        path = target or file_named_after(election.definition.title, SUFFIX)
         if path in paths:  # long names are cut
-            path = path.with_stem(f"{path.stem}-{number}")
-        paths.add(path)
-        document, fetched = _download(settings, part.name, election, path, full=full)
-        documents.append(document | {"election": part.name})
-        audit_words = ("quorate", "audit", str(path), "--fingerprint", part_fingerprint)
-        lines += [*fetched, f"  to audit it: {command_line(*audit_words)}"]
-    set_fingerprint = format_fingerprint(terms.hash)
-    lines.append(f"These fingerprints follow from the one on a voter's letter: {set_fingerprint}")
-    console.print_result({"e": set_fingerprint, "parts": documents}, *lines, as_json=settings.json)
+            path = path.with_stem(f"{path.stem}-{len(paths) + 1}")
+        paths.append(path)
+        documents[part_name], fetched = _download(settings, part_name, election, path, full=full)
+        lines += fetched
+
+    document = documents.get(name, {})
+    printed = "FINGERPRINT"
+    list_owner = target or file_named_after(name, SUFFIX)
+    if parts is not None and not is_stream(list_owner):
+        printed = format_fingerprint(parts.hash)
+        list_path = list_owner.with_suffix(part_list.SUFFIX)
+        write_output(list_path, parts.written, PART_LIST)
+        lines.append(f"saved: {list_path}, the list of fingerprints; keep it beside each record")
+        if is_whole_set:
+            listed = [documents[part_name] | {"election": part_name} for part_name in documents]
+            document = {"e": printed, "parts": listed}
+        document["part_list"] = str(list_path)
+    lines.append("to audit it, with the fingerprint from a voter's letter:")
+    for path in paths:
+        lines.append(f"  {command_line('quorate', 'audit', str(path), '--fingerprint', printed)}")
+    console.print_result(document, *lines, as_json=settings.json)
 
 
 def _download(
@@ -183,7 +176,8 @@ def witness(
     """
     keys = _load_keys(key)
     settings.readers.extend(keys)
-    election = _require_sealed_election(settings, name, fingerprint)
+    fingerprints, _ = find_parts(settings, name, fingerprint)
+    election = _require_sealed_election(settings, name, fingerprints.get(name))
     election_hash = election.definition.e
     auditor_key = _choose_auditor_key(keys, election)
     with settings.client() as client:
@@ -251,7 +245,8 @@ FilesArgument = Annotated[
     list[Path],
     file_argument(
         "FILE",
-        "The record, from `quorate record fetch`. If you give several copies, they must agree.",
+        "The record, from `quorate record fetch`, or that of each ballot of an election by "
+        "district. If you give several copies, they must agree.",
     ),
 ]
 CaOption = Annotated[
@@ -299,23 +294,24 @@ def audit_record(  # noqa: PLR0913 - one argument per option
 
     Example: quorate audit board.qrecord --fingerprint UY75-BWHO-EULZ-E24J-TLXP-MWDF-QP4V-ALKM
     """
-    with electorate_progress("ballots", shown=not as_json) as step:
-        report = run_audit(
-            AuditRequest(
-                records=_read_files(files, MAX_RECORD_BYTES),
-                e=b"" if fingerprint is None else parse_fingerprint(fingerprint),
-                ca=b"" if ca is None else from_base64(ca),
-                letters=_read_files(roll, MAX_LIST_BYTES),
-                evidence=_read_files(evidence, MAX_EVIDENCE_BYTES),
-                receipts=_read_files(receipt, MAX_EVIDENCE_BYTES),
-            ),
-            step,
-        )
+    request = AuditRequest(
+        records=_read_files(files, MAX_RECORD_BYTES),
+        e=b"" if fingerprint is None else parse_fingerprint(fingerprint),
+        ca=b"" if ca is None else from_base64(ca),
+        letters=_read_files(roll, MAX_LIST_BYTES),
+        evidence=_read_files(evidence, MAX_EVIDENCE_BYTES),
+        receipts=_read_files(receipt, MAX_EVIDENCE_BYTES),
+    )
+    try:
+        with electorate_progress("ballots", shown=not as_json) as step:
+            reports = audit_files(request, step)
+    except ValueError as error:
+        raise typer.BadParameter(str(error)) from None
     if as_json:
-        console.print_json(audit_report.as_json(report, now_us()))
+        console.print_json(audit_report.all_as_json(reports, now_us()))
     else:
-        console.print_line(*audit_report.as_text(report, now_us()).splitlines())
-    if status := audit_report.exit_status(report):
+        console.print_line(*audit_report.all_as_text(reports, now_us()).splitlines())
+    if status := max(map(audit_report.exit_status, reports)):
         raise typer.Exit(status)
 
 

@@ -32,6 +32,8 @@ from quorate_record.audit.audit import audit
 from quorate_record.audit.reader import Record
 from quorate_record.audit.report import Report, wrapped
 from quorate_record.formats import archive
+from quorate_record.formats.definition import format_fingerprint, parse_fingerprint
+from quorate_record.formats.part_list import PartList
 from quorate_record.voters.ballot_file import BallotFile
 from quorate_record.voters.verify import (
     BallotCheck,
@@ -196,12 +198,43 @@ def complain(
     console.print_result(document, f"written: {evidence_file}", secrecy_note, as_json=settings.json)
 
 
+def find_parts(
+    settings: Settings, name: str, fingerprint: str | None
+) -> tuple[dict[str, str | None], PartList | None]:
+    """Return the fingerprint that each election under a name must have, and their set's list.
+
+    A single election is its own only part. A part may be named with its own fingerprint, or with
+    the set's, which the invitations have.
+    """
+    with settings.query_client() as client:
+        found = client.find_set(name)
+    if found is None or not found.terms.is_sealed:
+        return {name: fingerprint}, None
+    parts = found.terms.part_list
+    announced = {part.name for part in found.parts}
+    fingerprints: dict[str, str | None] = {
+        part.name: format_fingerprint(part.definition_hash)
+        for part in found.terms.parts
+        if part.name in announced and name in {found.name, part.name}
+    }
+    if not fingerprints:
+        return {name: fingerprint}, None
+    if fingerprint is None or parts.has_fingerprint(parse_fingerprint(fingerprint)):
+        return fingerprints, parts
+    if name == found.name:
+        raise LocalError(f"{name} has another fingerprint; check what you typed")
+    return {name: fingerprint}, parts
+
+
 def check_number(
     settings: Settings, name: str | None, fingerprint: str | None, number: int
 ) -> None:
     """Check that no ballot was cast under the number of a voter who did not vote."""
     if name is None:
         raise typer.BadParameter("which election? quorate vote NAME --check --number N")
+    if fingerprint is not None:
+        fingerprints, _ = find_parts(settings, name, fingerprint)
+        fingerprint = fingerprints.get(name, fingerprint)
     election = find_election(settings, name, fingerprint)
     if election is None:
         raise NotFound(f"{name}: no sealed election; for others, see `quorate election mine`")

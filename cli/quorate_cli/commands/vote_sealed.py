@@ -123,7 +123,7 @@ class Booth:
     @property
     def path(self) -> Path:
         """The path of the ballot file."""
-        return self.file or file_named_after(self.election.definition, ".ballot")
+        return self.file or file_named_after(self.election.definition.title, ".ballot")
 
     def vote(self, by: VoterKey, source: BallotSource) -> None:
         """Ask for the vote and cast it, or continue with an existing ballot file."""

@@ -147,9 +147,9 @@ def signature_status(cast: SealedCast) -> str:
     return f"accepted, receipt unfinished: {cast.signed} of {needed} signatures"
 
 
-def file_named_after(definition: Definition, suffix: str) -> Path:
+def file_named_after(title: str, suffix: str) -> Path:
     """Return a path in the current folder, made from the safe characters of an election's title."""
-    stem = _safe_stem(definition.title)[:_MAX_STEM_LENGTH] or "sealed"
+    stem = _safe_stem(title)[:_MAX_STEM_LENGTH] or "sealed"
     return Path(f"{stem}{suffix}")
 
 

@@ -62,6 +62,7 @@ MINUTES = FileKind(
 )
 BACKUP = FileKind("a backup", (rb"age-encryption\.org/v1\n", rb"QUORBACK"))
 RECORD = FileKind("an election's record", (_ARCHIVE + rb'[^\0]*"name":"definition\.json"',))
+PART_LIST = FileKind("a list of fingerprints", (rb"([\w-]{43}\n){2,}\Z",))
 OPENING = FileKind("a trustee's opened ballots", (_ARCHIVE + rb'[^\0]*"files":\[\{"name":"layer-',))
 EXCHANGED = FileKind(
     "a file that officers and trustees exchange", (rb'\{"(?![^\n]*"kind":"trustee-secret")',)

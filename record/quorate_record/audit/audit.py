@@ -209,6 +209,7 @@ def _check_anchor(record: Record, election_hash: bytes, ca: bytes, report: Repor
             report.add_finding(
                 archive.DEFINITION, f"is another election: {format_fingerprint(definition.e)}"
             )
+            report.may_be_part = bool(definition.key_holder) and not definition.meeting
     elif ca:
         report.is_other = definition.ca != ca
         if report.is_other:

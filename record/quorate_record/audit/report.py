@@ -17,6 +17,7 @@ from typing import NamedTuple
 from quorate_counting.display import visible
 from quorate_counting.rules import Headcount
 from quorate_proto.signing.encoding import to_base64
+from quorate_record.formats import part_list
 from quorate_record.formats.definition import format_fingerprint
 from quorate_record.write_in_review import Accepted
 
@@ -144,6 +145,7 @@ class Report:
         anchor: a sentence on whether the record is of the requested election.
         is_anchored: the record is of the requested election.
         is_other: the record is certainly of another election.
+        may_be_part: the record has another fingerprint, but a set could have such a part.
         due_us: the deadline for decryption, while it is incomplete.
         results: a sentence for each question.
         outcomes: the same as data, as in the JSON of `quorate election result`.
@@ -166,6 +168,7 @@ class Report:
     anchor: str = ""
     is_anchored: bool = False
     is_other: bool = False
+    may_be_part: bool = False
     due_us: int = 0
     results: list[str] = field(default_factory=list[str])
     findings: list[Finding] = field(default_factory=list[Finding])
@@ -259,6 +262,23 @@ def as_text(report: Report, now_us: int = 0) -> str:
     return "\n".join(_render_lines(report, now_us)) + "\n"
 
 
+def all_as_text(reports: Sequence[Report], now_us: int) -> str:
+    """Return the reports on one election or on a set's parts. The latter end with all verdicts."""
+    texts = [as_text(report, now_us) for report in reports]
+    if len(reports) > 1:
+        verdicts = [f"{report.title or 'Unreadable'}: {verdict(report)}" for report in reports]
+        texts.append("\n".join(_render_section("All records", verdicts)).lstrip() + "\n")
+    return "\n".join(texts)
+
+
+def all_as_json(reports: Sequence[Report], now_us: int) -> dict[str, object]:
+    """Like `all_as_text`, as JSON values."""
+    documents = [as_json(report, now_us) for report in reports]
+    if len(reports) == 1:
+        return documents[0]
+    return {"good": all(report.is_good for report in reports), "parts": documents}
+
+
 def verdict(report: Report) -> str:
     """Return the conclusion of the report."""
     if report.is_good:
@@ -269,6 +289,11 @@ def verdict(report: Report) -> str:
         return "Nothing is wrong in it, but no fingerprint was compared: use --fingerprint."
     count = len(report.findings)
     summary = "1 problem was found" if count == 1 else f"{count} problems were found"
+    if report.may_be_part:
+        return (
+            f"{summary}. This record does not have that fingerprint. If it is one of several "
+            f"ballots, their unchanged list of fingerprints ({part_list.SUFFIX}) must be beside it."
+        )
     if not report.parties:
         return f"{summary}. Nobody can be blamed: somebody may have altered this copy."
     at_fault = ", ".join(report.parties)

@@ -21,6 +21,7 @@ from support.fakes.fake_admin_cluster import OfficeStandIn
 NOT_SCREENS = {
     *("/about", "/ballot", "/cast", "/check", "/review"),  # the preview of the voters' pages
     *("/attachments/{digest}", "/log.json", "/record", "/result.{form:str}", "/roll.csv"),
+    "/record/parts",
     *("/looks/colours.css", "/looks/logo", "/looks/organisation.toml"),
     *("/help/{file:path}", "/session", "/sign-out"),
     "/answer",  # has the guide of the form that it answers

@@ -108,6 +108,8 @@ class CachedElection:
         self.digest = CachedValue(client, self._read_digest)
         self.listed = CachedValue(client, self._read_listed)
         """The election as lists have it, with its notices and its paper ballots."""
+        self.part_list = CachedValue(client, self._read_part_list)
+        """The file with the hashes of its set's parts. It is empty if there is no set."""
         self.accepted = set[int]()
         """Hashes of the signatures of accepted ballots. Their repeats are relayed in any case."""
         self._clock_offset = CachedValue(client, partial(_clock_offset, client))
@@ -131,6 +133,16 @@ class CachedElection:
             return Election()
         with reading_with(self.read_token):
             return await self._client.get_election(election.definition.title)
+
+    async def _read_part_list(self) -> bytes:
+        listed = await self.listed.get()
+        if not listed.name:
+            return b""
+        with reading_with(self.read_token):
+            found = await self._client.find_set(listed.name)
+        if found is None or self._hash not in found.terms.part_list.hashes:
+            return b""
+        return found.terms.part_list.written
 
     async def cluster_time(self) -> float:
         """Return the cluster's time, in seconds since 1970."""

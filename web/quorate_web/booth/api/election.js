@@ -1,13 +1,15 @@
 // @ts-check
 /** Loading the election on the voter's letter. It is shown only with all required signatures. */
 
+import { CodedError } from "../errors.js";
 import { missingSignatures } from "../formats/announcement.js";
 import { equal, fromBase64, toBase64 } from "../formats/bytes.js";
-import { classOf, readDefinition } from "../formats/definition.js";
+import { classOf, formatFingerprint, readDefinition } from "../formats/definition.js";
+import { setHash } from "../formats/election_set.js";
 import { ballotWeights } from "../formats/meeting.js";
 import { readTokenOf, useReadToken } from "../voter/read_token.js";
 import { VoterError } from "../voter/voter_error.js";
-import { Unavailable, getJson } from "./http.js";
+import { Unavailable, download, getJson } from "./http.js";
 
 /** @typedef {import("../formats/definition.js").Definition} Definition */
 /** @typedef {import("./login.js").Voter} Voter */
@@ -97,6 +99,25 @@ export async function fetchMisplaced(e) {
     if (error instanceof Unavailable && error.status === 404) return [];
     throw error;
   }
+}
+
+/**
+ * Return the set that an election is a part of, or null. Throws Unavailable and CodedError.
+ * The fingerprint is computed here, so a false list gives one that no invitation has.
+ *
+ * @param {string} e base64url
+ * @returns {Promise<{printed: string, file: Uint8Array} | null>}
+ */
+export async function fetchPartList(e) {
+  const file = await download("/sealed/parts", { e }).catch((error) => {
+    if (error instanceof Unavailable && error.status === 404) return new Uint8Array();
+    throw error;
+  });
+  if (file.length === 0) return null;
+  const lines = new TextDecoder().decode(file).trim().split("\n");
+  const isWellFormed = lines.every((line) => /^[\w-]{43}$/.test(line));
+  if (!isWellFormed || !lines.includes(e)) throw new CodedError("record-other");
+  return { printed: formatFingerprint(await setHash(lines.map(fromBase64))), file };
 }
 
 /**

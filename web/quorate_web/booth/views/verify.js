@@ -1,7 +1,7 @@
 // @ts-check
 /** "Verify this election": the page on which any reader of a result checks it. */
 
-import { fetchDefinition, fetchMisplaced } from "../api/election.js";
+import { fetchDefinition, fetchMisplaced, fetchPartList } from "../api/election.js";
 import { Unavailable, downloadRecord, recordAddress } from "../api/http.js";
 import { runInWorker } from "../audit/worker_client.js";
 import { winnersOf } from "../counting/margins.js";
@@ -46,7 +46,8 @@ export function showVerification(e, readToken) {
       const report = await runInWorker({ task: "election", record: await downloadRecord(e) }, progress);
       if (toBase64(report.definition.e) !== e) throw new CodedError("record-other");
       // A record with findings is reported even if its server has nothing more to say.
-      showReport(report, report.findings.length ? [] : await fetchMisplaced(e));
+      if (report.findings.length) showReport(report, [], await fetchPartList(e).catch(() => null));
+      else showReport(report, await fetchMisplaced(e), await fetchPartList(e));
     } catch (error) {
       if (error instanceof Unavailable && error.status === 404) throw new VoterError("verify.unknown");
       if (!(error instanceof Unavailable && error.isGone)) throw error;
@@ -59,10 +60,15 @@ export function showVerification(e, readToken) {
   start.click();
 }
 
-/** @param {Report} report @param {string[]} misplaced the IDs of the questions with answers in the wrong order */
-function showReport(report, misplaced) {
+/**
+ * @param {Report} report
+ * @param {string[]} misplaced the IDs of the questions with answers in the wrong order
+ * @param {Awaited<ReturnType<typeof fetchPartList>>} partList
+ */
+function showReport(report, misplaced, partList) {
   const { ballots, closedEarly, corrections, definition, doubts, findings, isMembersCopy, meeting, paper, reached, results } = report;
   const sections = (results ?? []).map((result, at) => resultSection(report, result, at, misplaced));
+  const { printed } = partList ?? definition;
   const isSound = !findings.length;
   const passed = (/** @type {string} */ key, values = {}) =>
     make("li", {}, make("span", { class: "done", "aria-hidden": "true" }, "✓ "), localized(keyFor(definition, key), values));
@@ -72,7 +78,7 @@ function showReport(report, misplaced) {
       "div",
       { class: "card" },
       verbatim("p", headingOf(definition), { class: "lead" }),
-      meeting ? make("p", {}, make("strong", {}, localized("verify.meeting"), live(() => `${_(":")} `)), grouped(meeting)) : fingerprintOf(definition),
+      meeting ? make("p", {}, make("strong", {}, localized("verify.meeting"), live(() => `${_(":")} `)), grouped(meeting)) : fingerprintOf({ printed }),
       hint(meeting ? "verify.compare-meeting" : "verify.compare"),
     ),
     isSound && !meeting && closedEarly && paragraph("verify.closed-early", { when: closedEarly }),
@@ -99,9 +105,18 @@ function showReport(report, misplaced) {
     ],
     make("h2", {}, localized("verify.left")),
     paragraph(isMembersCopy ? "verify.audit-members" : "verify.audit"),
-    make("p", { class: "code", translate: "no" }, `quorate audit election.qrecord --fingerprint ${meeting || definition.printed}`),
+    make("p", { class: "code", translate: "no" }, `quorate audit election.qrecord --fingerprint ${meeting || printed}`),
     buttonRow(recordButton(toBase64(definition.e), isMembersCopy ? "verify.members-copy" : "verify.record")),
+    partList && partListOffer(partList.file),
   );
+}
+
+/** @param {Uint8Array} file */
+function partListOffer(file) {
+  const why = live(() => _("Each ballot of this election has its own record. An audit needs the list of their fingerprints in the same folder."));
+  const label = live(() => _("Download the list of fingerprints"));
+  const save = make("button", { type: "button", class: "plain", onclick: () => saveFile("election.qparts", file) }, label);
+  return [make("p", {}, why), buttonRow(save)];
 }
 
 /** Return a weight as a share, if the election has shares. @param {{weight_unit?: string}} unit @param {number | bigint} weight */

@@ -118,6 +118,7 @@ ROUTES = [
     Route("/clock", clock.show),
     Route("/clock", clock.set_back, methods=_POST),
     Route("/record", sealed_opening.record),
+    Route("/record/parts", sealed_opening.part_list),
     Route("/hand-in", sealed_opening.upload_opening, methods=_POST),
     Route("/sealed/lengthen", sealed_opening.extend_opening, methods=_POST),
     Route("/sealed/lost", sealed_opening.declare_key_lost, methods=_POST),

@@ -7,6 +7,7 @@ stuck. The nodes validate everything that is uploaded.
 
 import asyncio
 
+from starlette.exceptions import HTTPException
 from starlette.responses import Response
 
 from quorate_client import LocalError
@@ -17,6 +18,7 @@ from quorate_office.sealed import actions, opening, setups
 from quorate_record.formats.archive import SUFFIX
 from quorate_record.formats.booth_manifest import hash_of
 from quorate_record.formats.definition import Definition
+from quorate_record.formats.part_list import SUFFIX as PART_LIST_SUFFIX
 from quorate_web.desk.elections.sealed import check_confirmed, required_file
 from quorate_web.desk.refusals import DeskError
 from quorate_web.desk.request import DeskContext, desk_page
@@ -42,6 +44,17 @@ async def record(ctx: DeskContext) -> Response:
             status=503,
         )
     headers = {"Content-Disposition": f'attachment; filename="record{SUFFIX}"'}
+    return Response(content, media_type="application/octet-stream", headers=headers)
+
+
+@desk_page
+async def part_list(ctx: DeskContext) -> Response:
+    """Download the file that links the records of a set's parts to the set's fingerprint."""
+    found = await ctx.desk.run(lambda client: client.find_set(ctx.query("name")))
+    if found is None or not found.terms.is_sealed:
+        raise HTTPException(404)
+    content = found.terms.part_list.written
+    headers = {"Content-Disposition": f'attachment; filename="record{PART_LIST_SUFFIX}"'}
     return Response(content, media_type="application/octet-stream", headers=headers)
 
 

@@ -390,6 +390,13 @@ async def record(ctx: RequestContext) -> Response:
     return FileResponse(file.path, media_type="application/octet-stream")
 
 
+@page
+async def part_list(ctx: RequestContext) -> Response:
+    """Return the file that links a part's record to the fingerprint of its set."""
+    cached = await find_election(ctx, ctx.query("e"))
+    return Response(await cached.part_list.get(), media_type="application/octet-stream")
+
+
 ROUTES = [
     Route(path, cross_origin(endpoint), methods=[method])
     for method, path, endpoint in (
@@ -402,5 +409,6 @@ ROUTES = [
         ("POST", "/cast", cast),
         ("GET", "/now", now),
         ("GET", "/record", record),
+        ("GET", "/parts", part_list),
     )
 ]
