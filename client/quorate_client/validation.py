@@ -5,6 +5,7 @@ Rule 1. A wrong type raises TypeError, and an impossible value ValueError. The m
 Rule 2. Values that the cluster judges (an empty name, an end in the past) are sent to it. Its
         verdict is an outcome.
 Rule 3. Nodes cannot judge the order of yes and no in every language, so the client does.
+        It also explains a ballot that is too long, which nodes know only as an attachment.
 """
 
 import math
@@ -23,6 +24,7 @@ from google.protobuf.timestamp_pb2 import Timestamp
 
 from quorate_client.errors import local_error
 from quorate_counting.answer_words import check_answer_order, describe_unsure, misplaced, unsure
+from quorate_counting.definition import MAX_DEFINITION_BYTES
 from quorate_counting.fields import QuestionError
 from quorate_counting.questions import Question
 from quorate_proto.signing.encoding import to_json
@@ -72,6 +74,18 @@ def answer_order(questions: Iterable[Question]) -> None:
                 code="answers-misplaced",
                 choice=misplaced(question)[0].name,
             ) from None
+
+
+def ballot_size(written: bytes, limit: int = MAX_DEFINITION_BYTES) -> None:
+    """Raise LocalError, in an officer's words, if the nodes would find a definition too long."""
+    if len(written) > limit:
+        raise local_error(
+            f"the ballot has {len(written)} bytes, and {limit} are allowed; shorten its statements "
+            "and explanations, or ask fewer questions",
+            code="definition-too-long",
+            size=len(written),
+            most=limit,
+        )
 
 
 def answer_warnings(questions: Iterable[Question]) -> tuple[str, ...]:

@@ -36,6 +36,8 @@ PUBLIC = "public"
 MEMBERS = "members"
 
 MAX_LATECOMERS = 100_000
+MAX_DEFINITION_BYTES = 64 << 10
+"""As canonical JSON. The nodes refuse a longer draft, or vote of a meeting."""
 MAX_QUESTIONS = 100
 MAX_GROUPS = 200
 MAX_TITLE_BYTES = 1000

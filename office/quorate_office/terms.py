@@ -27,6 +27,7 @@ from quorate_client import Client, LocalError, Meeting, WrittenElection
 from quorate_client.errors import local_error
 from quorate_common.messages import Message
 from quorate_common.sample_members import GROUP, is_practice
+from quorate_counting.decision import needs_meeting
 from quorate_counting.definition import (
     ELECTION_CODES,
     LASTING_CODES,
@@ -37,6 +38,7 @@ from quorate_counting.definition import (
 )
 from quorate_counting.rules import Quorum
 from quorate_office.election_toml import usual_complaints
+from quorate_office.election_toml.sizes import require_room
 from quorate_office.roll.voter_counts import count_voters, count_weights
 from quorate_record.formats.definition import Definition as SealedDefinition
 from quorate_record.meetings import MeetingTerms, VoteDraft
@@ -171,7 +173,7 @@ def require_weighting(definition: Definition, weights: Collection[int]) -> None:
 
 
 def require_openable(written: WrittenElection, weights: Collection[int]) -> None:
-    """Raise LocalError if a secret ballot's file has settings of a frozen roll, or by rule 4."""
+    """Raise LocalError by rule 4, or if the nodes would refuse a secret ballot or a set's part."""
     if written.sealed is not None and written.sealed.late_roll:
         problem = "remove late_roll: latecomers says how many members may be added"
         raise local_error(problem, code="setting-outdated", setting="late_roll")
@@ -179,6 +181,10 @@ def require_openable(written: WrittenElection, weights: Collection[int]) -> None
         problem = "remove reissues: any code that has not voted can be replaced"
         raise local_error(problem, code="setting-outdated", setting="reissues")
     require_weighting(written.definition, weights)
+    require_room(written)
+    if any(map(needs_meeting, written.definition.questions)):
+        problem = "only a meeting's vote can have a majority or a quorum of those present"
+        raise local_error(problem, code="rule-needs-meeting")
 
 
 class Chosen(NamedTuple):

@@ -194,6 +194,7 @@ class AdminApi(StatusApi):
         """
         validation.answer_order(definition.questions)
         encoded = to_json(definition.as_json())
+        validation.ballot_size(encoded)
         fields = {
             "definition": to_base64(sha256(encoded).digest()),
             "name": validation.text(name, "name"),

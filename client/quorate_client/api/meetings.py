@@ -721,5 +721,6 @@ def _parse_my_meeting(mine: pb.MyMeeting) -> MyMeeting:
 def _check_draft(draft: VoteDraft) -> None:
     """Raise LocalError for a vote that the nodes would store, and that could not be opened."""
     validation.answer_order(draft.questions)
+    validation.ballot_size(draft.written)
     if draft.secret:
         padded_length(draft.questions)  # only for its refusal

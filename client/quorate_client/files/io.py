@@ -43,10 +43,12 @@ def read_file_or_pipe(path: Path, limit: int) -> bytes:
         raise read_error(path, error) from error
 
 
-def read_toml(path: Path, *, missing: str = "no such file") -> dict[str, Any]:
+def read_toml(
+    path: Path, *, missing: str = "no such file", limit: int = MAX_BYTES
+) -> dict[str, Any]:
     """Read a file of settings. Raises LocalError."""
     try:
-        return parse_toml(read_file(path, missing=missing))
+        return parse_toml(read_file(path, missing=missing, limit=limit))
     except ParseError as error:
         raise LocalError(f"{path}: not valid TOML: {error}") from error
 

@@ -43,8 +43,10 @@ from quorate_office.election_toml.named_answers import (
 )
 from quorate_office.election_toml.question_groups import has_question_groups, split_table
 from quorate_office.election_toml.sealed_terms import read_sealed_terms, with_usual_complaints
+from quorate_office.election_toml.sizes import fit_statements, require_room
 from quorate_office.election_toml.syntax import describe_syntax_error
 from quorate_office.election_toml.voters import implied_fields, read_voters, require_ordinary_ballot
+from quorate_office.store.schema.documents import MAX_ELECTION_FILE_BYTES
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, find_confusable_pair, legibility_error
 
 T = TypeVar("T")
@@ -66,7 +68,7 @@ def parse_draft_table(table: Table, folder: Path | None = None) -> WrittenElecti
     """Like `parse_election_table`, for an election that is not announced yet.
 
     It also refuses ambiguous questions, which the file of an older election may have, and a
-    secret ballot that would be too long.
+    ballot that would be too long.
     """
     written = parse_election_table(table, folder)
     for index, ambiguity in _ambiguities(written.definition, table):
@@ -74,6 +76,10 @@ def parse_draft_table(table: Table, folder: Path | None = None) -> WrittenElecti
     if written.sealed is not None:
         for part in written.parts or [written]:
             _check_ballot_fits(part.definition.questions, written.definition.questions)
+    try:
+        require_room(written)
+    except LocalError as error:
+        raise ElectionFileError(("questions",), message_of(error)) from None
     return written
 
 
@@ -92,7 +98,8 @@ def _check_ballot_fits(ballot: Sequence[Question], all_questions: Sequence[Quest
 def read_toml_file(path: Path, parse: Callable[[Table], T]) -> T:
     """Read a file with `parse`, whose ElectionFileError becomes a LocalError with the line."""
     try:
-        text = decode_text(read_file(path)).replace("\r\n", "\n").replace("\r", "\n")
+        content = read_file(path, limit=MAX_ELECTION_FILE_BYTES)
+        text = decode_text(content).replace("\r\n", "\n").replace("\r", "\n")
     except ParseError as error:
         raise LocalError(f"{path}: {error}") from error
     if not text.strip():
@@ -202,7 +209,7 @@ def _parse_election(table: Table, folder: Path | None) -> WrittenElection:
         _check_added_choice(question, ("questions", index))
     ignores_weights = table.get("weighted") is False
     is_public = table.get("audience") == PUBLIC
-    return WrittenElection(
+    written = WrittenElection(
         name,
         definition,
         sealed,
@@ -211,6 +218,7 @@ def _parse_election(table: Table, folder: Path | None) -> WrittenElection:
         voters=voters,
         is_public=is_public,
     )
+    return fit_statements(written)
 
 
 def _ambiguities(definition: Definition, table: Table) -> Iterator[tuple[int, Ambiguity]]:

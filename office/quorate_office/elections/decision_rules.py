@@ -27,6 +27,7 @@ from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.publishing import find_publication
 from quorate_office.refusal import Refused, require_reviewed
 from quorate_office.roll.named_voters import require_election_voters
+from quorate_office.store.schema.documents import MAX_ELECTION_FILE_BYTES
 
 
 class Candidacy(NamedTuple):
@@ -171,7 +172,7 @@ def write_runoff(client: Client, planned: WrittenElection, file: Path) -> None:
     content = _as_file(planned).encode()
     if not file.exists():
         write_output(file, content)
-    elif read_file(file) != content:
+    elif read_file(file, limit=MAX_ELECTION_FILE_BYTES) != content:
         problem = f"{file}: already exists; remove it, or name another with --output"
         raise local_error(problem, code="runoff-file-taken", file=file)
 

@@ -33,6 +33,7 @@ from quorate_office.election_toml import (
     require_unambiguous,
     write_attachments,
 )
+from quorate_office.election_toml.sizes import fit_statements
 from quorate_office.elections.refusals import EndPassedError
 from quorate_office.nominations.checks import require_nominees
 from quorate_office.nominations.records import Source, SourceKind, forget_call
@@ -171,7 +172,7 @@ def save_draft(
     """
     _require_one_election(written)
     require_unambiguous(written)
-    written = terms.settle(client, folder, written)
+    written = fit_statements(terms.settle(client, folder, written))
     if not written.definition.named_voters:
         return _save_definition(client, folder, written, replaces)
     if codes is None:
@@ -215,10 +216,15 @@ def save_sealed(
     require_future_end(client, written.definition)
     require_free_name(client, written.name)
     with_list_unit(written, lambda: codes_in(folder))  # only for its refusal of a wrong unit
+    fetch_attachments(client, folder, written)
+    return save_election(folder, written.name, table, file=file)
+
+
+def fetch_attachments(client: Client, folder: Path, written: WrittenElection) -> None:
+    """Store the attachments that only the cluster has. Raises NotFound if it lacks one too."""
     for file_hash in attachments_of(written.definition.questions):
         if file_hash not in written.attachments and not read_attachment(folder, file_hash):
             write_attachments(folder, {file_hash: client.get_attachment(file_hash)})
-    return save_election(folder, written.name, table, file=file)
 
 
 def announce(  # noqa: PLR0913 - a draft, and what its electorate needs

@@ -2,7 +2,8 @@
 
 Rule 1. All electorates are written from one reading of the member list, and all definitions are
         stored, before the cluster gets the set. An attempt that ends sooner is begun again.
-Rule 2. From then on nothing can change, and the parts are announced one by one.
+Rule 2. From then on nothing can change, and the parts are announced one by one. So whatever could
+        stop one part, such as its size or a missing photo, is checked before.
 Rule 3. A member has the same salt in each part, and all parts have the same secret. So they have
         one code.
 
@@ -128,6 +129,8 @@ def _put_set(  # noqa: PLR0913, PLR0917 - a draft, and its key
     if written.definition.uses_weights:
         settled_unit(codes)  # raises while the unit of the members' shares is being changed
     write_attachments(folder, written.attachments)
+    drafting.fetch_attachments(client, folder, written)
+    _put_attachments(client, folder, written.definition.questions)
 
     with intents.changing(client, codes):
         drop_unannounced(client, codes)

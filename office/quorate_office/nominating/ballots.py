@@ -42,7 +42,7 @@ from quorate_office.sealed import setups
 from quorate_office.sealed.election_files import load_setup
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.store.documents import Documents
-from quorate_office.store.schema.documents import ELECTION_FILES
+from quorate_office.store.schema.documents import ELECTION_FILES, MAX_ELECTION_FILE_BYTES
 from quorate_office.terms import of_draft
 
 KEPT_AFTER_REMOVAL = timedelta(days=30)
@@ -272,8 +272,9 @@ def _save_file(
 ) -> None:
     """Write only the settings that change, so that the file keeps what it leaves implied."""
     folder = directory.store.folder
-    write_attachments(folder, attachments)
-    table = read_toml(setup.file)
+    # The changed questions name by hash the statements that the file may have in full.
+    write_attachments(folder, {**written.attachments, **attachments})
+    table = read_toml(setup.file, limit=MAX_ELECTION_FILE_BYTES)
     if setup.written() != written:
         raise _draft_changed()
     old_questions = written.definition.questions

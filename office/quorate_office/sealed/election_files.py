@@ -6,11 +6,12 @@ from pathlib import Path
 
 import tomli_w
 
-from quorate_client import LocalError, WrittenElection
+from quorate_client import LocalError, WrittenElection, validation
 from quorate_client.errors import local_error
 from quorate_client.files.io import read_file, read_toml
 from quorate_office.election_toml import ACCESS_FIELDS, SEALED_FIELDS, Table, read_election_file
 from quorate_office.sealed.setup_folder import SetupFolder, put_document
+from quorate_office.store.schema.documents import MAX_ELECTION_FILE_BYTES
 from quorate_proto.signing.encoding import digest
 from quorate_proto.v1.election_pb2 import Election
 from quorate_record.trustees.files import MAX_BYTES, Accepted, Checked, PublicKeys
@@ -37,7 +38,8 @@ def save_election(folder: Path, name: str, table: Table, *, file: str = "") -> P
     """Write an election's file, and return its path.
 
     `file` names an existing file to update; settings that the form lacks are kept. For a new
-    election, raises FileExistsError if a file of its name has different content.
+    election, raises FileExistsError if a file of its name has different content. Raises
+    LocalError if the file would be too long to read.
     """
     if file:
         setup, _ = load_setup(folder, file)
@@ -47,7 +49,9 @@ def save_election(folder: Path, name: str, table: Table, *, file: str = "") -> P
         if file:
             table = _settings_to_keep(setup, table) | table
         content = tomli_w.dumps(table).encode()
-        if not file and setup.file.exists() and read_file(setup.file) != content:
+        validation.ballot_size(content, MAX_ELECTION_FILE_BYTES)
+        is_taken = not file and setup.file.exists()
+        if is_taken and read_file(setup.file, limit=MAX_ELECTION_FILE_BYTES) != content:
             raise FileExistsError(setup.file)
         put_document(setup.file, content)
     return setup.file
@@ -55,7 +59,7 @@ def save_election(folder: Path, name: str, table: Table, *, file: str = "") -> P
 
 def _settings_to_keep(setup: SetupFolder, new_table: Table) -> Table:
     """Return the settings of an election's file that the desk's form lacks."""
-    old_table = read_toml(setup.file)
+    old_table = read_toml(setup.file, limit=MAX_ELECTION_FILE_BYTES)
     if new_table.get("sealed") is False:  # a set has a file either way
         return {}
     old_election = setup.written()

@@ -31,7 +31,12 @@ from quorate_office.roll.shares.weighting import with_list_unit
 from quorate_office.store.database import Store
 from quorate_office.store.documents import Documents
 from quorate_office.store.locks import is_shared, lease
-from quorate_office.store.schema.documents import ELECTION_FILES, SETUPS, TRUSTEE_LINKS
+from quorate_office.store.schema.documents import (
+    ELECTION_FILES,
+    MAX_ELECTION_FILE_BYTES,
+    SETUPS,
+    TRUSTEE_LINKS,
+)
 from quorate_office.store.schema.table import Table, is_document
 from quorate_office.terms import settle_file
 from quorate_record.formats.definition import ID_BYTES, Definition, Trustee
@@ -145,7 +150,7 @@ class SetupFolder:
     def file_hash(self) -> str:
         """Return the hash of the election's file, or "" if it cannot be read."""
         with suppress(LocalError):
-            return sha256(read_file(self.file)).hexdigest()
+            return sha256(read_file(self.file, limit=MAX_ELECTION_FILE_BYTES)).hexdigest()
         return ""
 
     @property

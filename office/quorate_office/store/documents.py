@@ -132,7 +132,7 @@ def take_up_files(store: Store, tables: Iterable[Table]) -> None:
             if path.resolve() != store.folder.resolve() / name:  # it is behind a link (rule 3)
                 continue
             with suppress(LocalError):  # it is too large, or was deleted meanwhile
-                if table != ELECTION_FILES or is_sealed(read_file(path)):
+                if table != ELECTION_FILES or is_sealed(read_file(path, limit=MAX_DOCUMENT_BYTES)):
                     documents.get(name)
 
 

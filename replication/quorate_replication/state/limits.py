@@ -9,6 +9,7 @@ from collections.abc import Iterable, Iterator
 from itertools import islice
 from typing import TypeVar
 
+from quorate_counting import definition
 from quorate_proto.internal import snapshot_pb2 as pb
 from quorate_proto.signing import electorate
 from quorate_record import action_types, meetings
@@ -39,7 +40,7 @@ MAX_EXTENSIONS = 20
 MAX_LATE_REQUESTS = 8
 """How many late requests are remembered for a voter (`Election.late`). After that, all are late."""
 
-MAX_DEFINITION_BYTES = 64 << 10
+MAX_DEFINITION_BYTES = definition.MAX_DEFINITION_BYTES
 
 MAX_ANNOUNCEMENT_BYTES = 160 << 10
 """A sealed election's definition, plus the signed documents of seven trustees."""

@@ -33,6 +33,13 @@ text = "Delegate?"
 choices = ["Cyn", "Dan"]
 groups = ["North"]
 """
+LONG_QUESTION = f"""
+[[questions]]
+text = "Agreed?"
+method = "motion"
+description = "{"x" * 3900}"
+groups = ["North"]
+"""
 
 
 @pytest.fixture
@@ -98,6 +105,31 @@ def test_file_that_has_changed_since_its_review_is_not_announced(client, setup, 
     put_set.assert_not_called()
     set_announcing.announce(client, setup, seen=setup.file_hash())
     put_set.assert_called_once()
+
+
+@pytest.mark.parametrize(
+    ("addition", "problem"),
+    [
+        (LONG_QUESTION * 17, "the ballot has [0-9]+ bytes"),
+        ('majority = { more_than = "1/2", of = "present" }', "only a meeting's vote"),
+    ],
+    ids=["too long", "rule of a meeting"],
+)
+def test_set_is_not_announced_if_the_nodes_would_refuse_a_later_part(
+    client, setup, put_set, addition, problem
+):
+    setup.file.write_text(CONGRESS + addition, encoding="utf-8")
+    with pytest.raises(LocalError, match=rf"\(North\): {problem}"):
+        set_announcing.announce(client, setup)
+    put_set.assert_not_called()
+
+
+def test_set_is_not_announced_if_a_later_part_has_lost_a_photo(client, setup):
+    setup.file.write_text(f'{CONGRESS}details.Dan.photo = "{"0" * 64}"', encoding="utf-8")
+    client.get_attachment.side_effect = NotFound("no such attachment")
+    with pytest.raises(NotFound, match="no such attachment"):
+        set_announcing.announce(client, setup)
+    client.put_set.assert_not_called()
 
 
 def test_set_with_a_part_for_nobody_is_not_announced(client, setup, voters, put_set):

@@ -7,6 +7,8 @@ folder. `store.documents` says when a document has a file.
 from quorate_office.store.schema.table import Holds, Table
 
 MAX_DOCUMENT_BYTES = 64 << 20
+MAX_ELECTION_FILE_BYTES = 8 << 20
+"""An election's file has its candidates' statements in full."""
 SETTINGS_FILE = "organisation.toml"
 PUBLIC_SETTINGS = (
     "name",
