@@ -11,7 +11,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from quorate_cli.commands.election.restored import restore_note
 from quorate_cli.commands.trustee.workdir import KEY_SUFFIX, WordsOption, Workdir, now_us
-from quorate_cli.commands.verify import find_parts
+from quorate_cli.commands.verify import find_parts, own_fingerprint
 from quorate_cli.commands.vote_sealed import find_election
 from quorate_cli.options.access import HINT
 from quorate_cli.options.common import (
@@ -176,8 +176,8 @@ def witness(
     """
     keys = _load_keys(key)
     settings.readers.extend(keys)
-    fingerprints, _ = find_parts(settings, name, fingerprint)
-    election = _require_sealed_election(settings, name, fingerprints.get(name))
+    fingerprint = own_fingerprint(settings, name, fingerprint)
+    election = _require_sealed_election(settings, name, fingerprint)
     election_hash = election.definition.e
     auditor_key = _choose_auditor_key(keys, election)
     with settings.client() as client:

@@ -226,16 +226,21 @@ def find_parts(
     return {name: fingerprint}, parts
 
 
+def own_fingerprint(settings: Settings, name: str, fingerprint: str | None) -> str | None:
+    """Return the fingerprint that one election must have, given that of an invitation."""
+    if fingerprint is None:
+        return None
+    fingerprints, _ = find_parts(settings, name, fingerprint)
+    return fingerprints.get(name, fingerprint)
+
+
 def check_number(
     settings: Settings, name: str | None, fingerprint: str | None, number: int
 ) -> None:
     """Check that no ballot was cast under the number of a voter who did not vote."""
     if name is None:
         raise typer.BadParameter("which election? quorate vote NAME --check --number N")
-    if fingerprint is not None:
-        fingerprints, _ = find_parts(settings, name, fingerprint)
-        fingerprint = fingerprints.get(name, fingerprint)
-    election = find_election(settings, name, fingerprint)
+    election = find_election(settings, name, own_fingerprint(settings, name, fingerprint))
     if election is None:
         raise NotFound(f"{name}: no sealed election; for others, see `quorate election mine`")
     report, record = load_audited_record(settings, election.definition.e, None)
