@@ -201,7 +201,7 @@ def _add_weights(
     # A sealed question is weighted unless it says otherwise, so write each question's rule out.
     questions = definition.questions
     if may_have_weights and not plain.weighted:
-        questions = _state_weighting(questions, plain)
+        questions = state_weighting(questions, plain)
 
     # `_check_weights` refuses weights on the roll unless the officer has said whether they count.
     is_weighting_stated = plain.states_weighting or plain.weighted or written.ignores_weights
@@ -241,7 +241,7 @@ def settle_rare_weights(
     return replace(terms, small=small, min_class=terms.min_class or usual_min_class)
 
 
-def _state_weighting(questions: Sequence[Question], plain: PlainDefinition) -> tuple[Question, ...]:
+def state_weighting(questions: Sequence[Question], plain: PlainDefinition) -> tuple[Question, ...]:
     """Return the questions, each saying whether it is weighted.
 
     In a sealed definition, a question that does not say so is weighted.
@@ -299,7 +299,7 @@ def build_secret_vote(  # noqa: PLR0913 - all are parts of the definition
     members = entitled.presence.members
     has_weights = members.weight != members.voters
     if has_weights and not asked.weighted:
-        questions = _state_weighting(questions, asked)
+        questions = state_weighting(questions, asked)
     # `entitled.weights` lists only the weights that are not 1.
     by_heads = bool(entitled.weights) and not needs_weights(questions)
     meeting = MeetingVote(charter.chair, entitled, by_heads)

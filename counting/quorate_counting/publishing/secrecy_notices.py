@@ -1,6 +1,6 @@
 """The sentences in which a secret ballot says who could find out a vote.
 
-The terminal, paper and the desk's trial ballot share them. The booth and the letters have the same.
+The terminal and paper share them. The booth, its preview and the letters have the same.
 """
 
 from quorate_counting.publishing.sentences import Translate, untranslated

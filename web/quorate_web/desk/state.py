@@ -126,6 +126,7 @@ class DeskSite(Site):
             "time_zone": organisation.time_zone or self.fallback_zone,
             "region": organisation.region,
             "shares_word": organisation.shares_word,
+            "sign_in": organisation.sign_in,
         }
         settings = self.settings.model_copy(update=branding)
         renderer = Renderer(settings, hidden)

@@ -38,6 +38,8 @@ _BALLOT_FIELDS = {"election", "id", "owner", "seen"}
 """The fields of a ballot form besides its answers."""
 _ANSWER_FIELD = re.compile(r"q[0-9]{1,2}(\.([0-9]{1,3}|wv?))?")
 _NUMBER = re.compile(r"[0-9]{1,3}")
+_NUMBER_THEM = lazy("Give your first choice a 1, your second a 2, and so on.")
+_ORDER_THEM = lazy("Put your first choice first, then your second, and so on.")
 
 
 class BallotQuestion(NamedTuple):
@@ -50,13 +52,18 @@ class BallotQuestion(NamedTuple):
     weight_unit: str = ""
     has_buttons: bool = False
     """Whether each answer is a button that leads to the review, which saves a tap."""
+    previews_booth: bool = False
+    """Whether it previews a secret ballot, whose page words a few things differently."""
     has_secret_shares: bool = False
     """Whether it previews a secret ballot with unequal weights."""
 
     @property
     def instructions(self) -> list[Text]:
         """The sentences that explain how to answer."""
-        return list(instructions(self.question, self.withdrawn))
+        sentences = list(instructions(self.question, self.withdrawn))
+        if self.previews_booth and not self.question.counting_method.equal_ranks:
+            return [_ORDER_THEM if text == _NUMBER_THEM else text for text in sentences]
+        return sentences
 
     @property
     def offers_blank(self) -> bool:
@@ -166,7 +173,7 @@ def _choosing_instructions(question: Question) -> Iterator[Text]:
 
 def _ranking_instructions(question: Question, choices: int) -> Iterator[Text]:
     bounds = {"min": question.min, "max": question.max}
-    yield lazy("Give your first choice a 1, your second a 2, and so on.")
+    yield _NUMBER_THEM
     if question.counting_method.equal_ranks:
         yield lazy("Choices that you like equally may have the same number.")
     if question.min == question.max:

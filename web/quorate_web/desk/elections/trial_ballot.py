@@ -5,28 +5,29 @@ nothing is cast.
 """
 
 import asyncio
-from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import NamedTuple
 from urllib.parse import urlencode
 
 from starlette.responses import Response
 
-from quorate_client import NotFound
+from quorate_client import ElectionDetails, NotFound, SealedTerms, SetBallots
+from quorate_client.sealed.definition import settle_rare_weights, state_weighting
 from quorate_counting.definition import Definition
-from quorate_counting.publishing.secrecy_notices import key_holder_notice, shares_notice
-from quorate_counting.publishing.sentences import Translate
 from quorate_office.election_sets import find_whole
 from quorate_office.election_toml import write_attachments
 from quorate_office.elections.drafting import definition_of
-from quorate_office.elections.set_drafts import join_definitions, named_parts
+from quorate_office.elections.runoff import sealed_terms
+from quorate_office.elections.set_drafts import join_definitions, parts_to_announce
 from quorate_office.i18n import LANGUAGES
 from quorate_office.sealed.election_files import FILE_SUFFIX, load_setup
-from quorate_proto.v1.election_pb2 import Election
+from quorate_proto.v1.election_pb2 import AnnulledBallot, Election, MyElection
 from quorate_record.anonymity import is_rare_weight
+from quorate_record.formats.meeting_vote import MIN_BALLOTS
 from quorate_web.desk.elections.attachments import long_statements
-from quorate_web.desk.elections.drafts import count_holders
+from quorate_web.desk.elections.drafts import count_holders, read_settled
 from quorate_web.desk.elections.set_summary import (
     SetSummary,
     part_source,
@@ -48,13 +49,29 @@ from quorate_web.server.i18n import lazy
 from quorate_web.server.page import Page
 
 
+class Secrecy(NamedTuple):
+    """The settled terms of a secret ballot, of which the booth's notices speak."""
+
+    terms: SealedTerms
+    has_unequal_weights: bool
+
+    @property
+    def fewest_counted(self) -> int:
+        """The number of ballots below which they stay locked, or 0."""
+        if self.terms.small == "withhold":
+            return self.terms.min_cast
+        # A key holder who counts every ballot still opens none of a very few.
+        return min(self.terms.min_cast, MIN_BALLOTS) if self.terms.key_holder else 0
+
+
 class _Ballot(NamedTuple):
-    """What is previewed, and the address of its desk page."""
+    """What is previewed, and the address of its desk page. `parts` are those of its set."""
 
     definition: Definition
     desk_url: str
-    is_sealed: bool
-    has_key_holder: bool = False
+    secrecy: Secrecy | None = None
+    announced: ElectionDetails | None = None
+    parts: Sequence[Election] = ()
 
 
 @dataclass(frozen=True)
@@ -77,15 +94,24 @@ class TrialBallotPage(Page):
     statements: Mapping[str, str]
     filled: FormFields
     errors: Sequence[AnswerError]
+    weight: int
+    """The most common one, as an example."""
     has_rare_weight: bool
     """Whether any member's ballot warns of their weight."""
-    is_sealed: bool
-    secrecy_notices: Sequence[Callable[[Translate], str]]
-    """What the booth says on a secret ballot, for the page to word in the voters' language."""
+    my_ballots: SetBallots | None
     preview: str
     """The address of the desk page to go back to. It also marks the ballot as a preview."""
     voted: bool = False
     advice: tuple[()] = ()
+
+
+@dataclass(frozen=True, kw_only=True)
+class TrialSecretBallotPage(TrialBallotPage):
+    """The voters' ballot, with the booth's notices."""
+
+    template = "desk/elections/trial_secret_ballot.html"
+
+    secrecy: Secrecy
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -96,6 +122,7 @@ class TrialReviewPage(Page):
 
     answers: Sequence[AnswerSummary]
     carried: FormFields
+    previews_booth: bool
     preview: str
 
 
@@ -145,14 +172,17 @@ async def _choice_of_ballots(ctx: DeskContext, name: str) -> SetBallotsPage | No
 async def review(ctx: DeskContext) -> Response:
     """Show the answers for review, or the ballot again with its errors."""
     name = ctx.form.value("election")
-    definition, desk_url, _, _ = await _find_ballot(ctx, name)
-    answers, errors = read_ballot(definition.questions, ctx.filled)
+    ballot = await _find_ballot(ctx, name)
+    questions = ballot.definition.questions
+    withdrawn = ballot.announced.withdrawn if ballot.announced else {}
+    answers, errors = read_ballot(questions, ctx.filled, withdrawn)
     if errors:
         return await _show_ballot(ctx, name, errors)
     page = TrialReviewPage(
-        answers=list(map(summarize_answer, definition.questions, answers)),
+        answers=list(map(summarize_answer, questions, answers)),
         carried=carried(ctx.filled),
-        preview=desk_url,
+        previews_booth=ballot.secrecy is not None,
+        preview=ballot.desk_url,
     )
     return _render_as_for_voters(ctx, page)
 
@@ -170,39 +200,55 @@ async def _show_ballot(ctx: DeskContext, name: str, errors: Sequence[AnswerError
     definition = ballot.definition
     holders_by_weight = await count_holders(ctx, definition)
     voters = holders_by_weight.total()
-    has_unequal_weights = len(holders_by_weight) > 1
-    has_secret_shares = ballot.is_sealed and has_unequal_weights
+    secrecy = ballot.secrecy
     election = Election(name=name)
     election.end_time.FromMicroseconds(definition.ends_us)
-    page = TrialBallotPage(
+    withdrawn = None
+    if ballot.announced:
+        election = ballot.announced.election
+        withdrawn = ballot.announced.withdrawn
+    asked = lay_out(definition, name, withdrawn)
+    if secrecy:
+        asked = [
+            question._replace(
+                has_buttons=False,
+                previews_booth=True,
+                has_secret_shares=secrecy.has_unequal_weights,
+            )
+            for question in asked
+        ]
+    make_page = partial(TrialSecretBallotPage, secrecy=secrecy) if secrecy else TrialBallotPage
+    page = make_page(
         name=name,
         now=TrialElection(definition, election),
-        asked=[
-            question._replace(has_secret_shares=has_secret_shares)
-            for question in lay_out(definition, name)
-        ],
+        asked=asked,
         statements=await long_statements(ctx, definition),
         filled=ctx.filled,
         errors=errors,
+        weight=max(holders_by_weight, key=holders_by_weight.__getitem__, default=1),
         has_rare_weight=any(
             is_rare_weight(holders, voters) for holders in holders_by_weight.values()
         ),
-        is_sealed=ballot.is_sealed,
-        secrecy_notices=_secrecy_notices(ballot, has_unequal_weights=has_unequal_weights),
+        my_ballots=_ballots_of_group(ballot, ctx.query("group")),
         preview=ballot.desk_url,
     )
     return _render_as_for_voters(ctx, page, 422 if errors else 200)
 
 
-def _secrecy_notices(
-    ballot: _Ballot, *, has_unequal_weights: bool
-) -> list[Callable[[Translate], str]]:
-    notices = list[Callable[[Translate], str]]()
-    if ballot.has_key_holder:
-        notices.append(key_holder_notice)
-    if ballot.is_sealed and has_unequal_weights:
-        notices.append(partial(shares_notice, counts_by_weight=ballot.definition.counts_by_weight))
-    return notices
+def _ballots_of_group(ballot: _Ballot, group: str) -> SetBallots | None:
+    """Return the ballots of a member of one of a part's groups: `group`, or else the first."""
+    if not ballot.parts:
+        return None
+    if group not in ballot.definition.groups:
+        group = ballot.definition.groups[0]
+    own_parts = [part for part in ballot.parts if group in part.groups]
+    standing = [MyElection(election=part) for part in own_parts if not part.annulled_because]
+    annulled = [
+        AnnulledBallot(title=part.title, reason=part.annulled_because)
+        for part in own_parts
+        if part.annulled_because
+    ]
+    return SetBallots("", "", standing, annulled)
 
 
 def _render_as_for_voters(ctx: DeskContext, page: Page, status: int = 200) -> Response:
@@ -216,34 +262,46 @@ async def _find_ballot(ctx: DeskContext, name: str) -> _Ballot:
     file = name.partition("/")[0]
     if file.endswith(FILE_SUFFIX):
         return await _ballot_in_file(ctx, file, name)
-    query = urlencode({"name": name})
     try:
         draft = await ctx.client.get_draft(name)
     except NotFound:
-        details = await ctx.client.get_election_details(name)
-        if not details.election.sealed:
-            return _Ballot(details.definition, f"/election?{query}", is_sealed=False)
+        return await _announced_ballot(ctx, name)
+    definition = definition_of(await read_settled(ctx, draft))
+    return _Ballot(definition, f"/draft?{urlencode({'name': name})}")
+
+
+async def _announced_ballot(ctx: DeskContext, name: str) -> _Ballot:
+    details = await ctx.client.get_election_details(name)
+    secrecy = None
+    if details.election.sealed:
         sealed = await ctx.client.get_sealed_election(name, e=details.election.sealed)
-        has_key_holder = bool(sealed.definition.key_holder)
-        return _Ballot(
-            details.definition, f"/election?{query}", is_sealed=True, has_key_holder=has_key_holder
-        )
-    return _Ballot(definition_of(draft), f"/draft?{query}", is_sealed=False)
+        secrecy = Secrecy(sealed_terms(sealed.definition), len(sealed.definition.classes) > 1)
+    whole = await ctx.client.find_set(name)
+    desk_url = f"/election?{urlencode({'name': name})}"
+    return _Ballot(details.definition, desk_url, secrecy, details, whole.parts if whole else ())
 
 
 async def _ballot_in_file(ctx: DeskContext, file: str, source: str) -> _Ballot:
     """Return a file's ballot, or that of the part of its set that `source` names."""
-    _, written = load_setup(ctx.desk.folder, file)
+    setup, written = load_setup(ctx.desk.folder, file)
     # No node has the attachments yet.
     await asyncio.to_thread(write_attachments, ctx.desk.folder, written.attachments)
-    is_sealed = written.sealed is not None
-    has_key_holder = written.sealed is not None and bool(written.sealed.key_holder)
-    if not written.is_set:
-        return _Ballot(written.definition, _file_url(file), is_sealed, has_key_holder)
-    for number, part in enumerate(named_parts(written, ctx.desk.organisation.language), 1):
-        if source == part_source(file, number):
-            return _Ballot(part.definition, _file_url(file), is_sealed, has_key_holder)
-    raise NotFound(f"{file} has no such ballot")
+    drafts = await asyncio.to_thread(parts_to_announce, setup, written)
+    by_source = {part_source(file, number): draft for number, draft in enumerate(drafts, 1)}
+    if by_source and source not in by_source:
+        raise NotFound(f"{file} has no such ballot")
+    definition = by_source.get(source, written).definition
+    secrecy = None
+    if written.sealed is not None:
+        weights = await count_holders(ctx, definition)
+        roll_head = await ctx.client.get_roll_head()
+        terms = settle_rare_weights(written.sealed, weights, roll_head.data_format)
+        secrecy = Secrecy(terms, has_unequal_weights=len(weights) > 1)
+        if not definition.weighted:
+            questions = state_weighting(definition.questions, definition)
+            definition = replace(definition, questions=questions)
+    parts = [Election(name=key, groups=draft.definition.groups) for key, draft in by_source.items()]
+    return _Ballot(definition, _file_url(file), secrecy, parts=parts)
 
 
 def _file_url(file: str) -> str:
