@@ -144,3 +144,29 @@ def test_a_plain_ballot_says_that_a_rare_weight_can_reveal_it(officer, desk, wei
     text = desk.open(f"/ballot?name={name}").inner_text("main")
     assert "Not secret" in text
     assert ("a rare weight can reveal it" in text) == (weighted == "true")
+
+
+def test_choices_that_are_undone_leave_the_form_as_it_was(desk):
+    page = desk.open("/draft/new?template=ranked")
+    desk.press("text=Show all options")
+    page.fill("[name=title]", "Undone")
+    page.fill("[name='q0.text']", "Who?")
+    page.fill("[name='q0.choices']", "Ann\nBen\nCy")
+    page.check("[name=weighted][value=no]")
+    page.fill("[name='q0.seats']", "2")
+    page.check("[name=sealed][value=yes]")
+    page.fill("[name=trustees]", "Tia\nTia")
+    desk.press("text=Save and check")
+    expect(page.locator("#flaw-trustees")).to_be_visible()
+
+    page.check("[name=sealed][value=officer]")
+    page.fill("[name='q0.seats']", "1")
+    expect(page.locator("[name='q0.method']")).to_have_value("irv")
+    page.select_option("[name='q0.method']", "schulze")
+    page.get_by_text("Majority and ties").click()
+    page.fill("[name='q0.default_option']", "Further discussion")
+    page.select_option("[name='q0.method']", "irv")
+    desk.press("text=Save and check")
+    for text in ("Is everything right?", "Officers may end it early", "Officers see who has voted"):
+        expect(page.locator("main")).to_contain_text(text)
+    expect(page.locator("main")).not_to_contain_text("Further discussion")

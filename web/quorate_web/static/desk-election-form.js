@@ -21,9 +21,17 @@ async function updatePreview() {
 function showRulesForSecrecy() {
   const sealed = form.elements.sealed.value || "no";
   for (const rules of form.querySelectorAll("[data-sealed]")) {
-    rules.hidden = rules.disabled = !rules.dataset.sealed.split(" ").includes(sealed) && !rules.querySelector(".flaw");
+    rules.hidden = !rules.dataset.sealed.split(" ").includes(sealed);
   }
   document.getElementById("rare-weights").hidden = sealed === "no" || !mayUseWeights();
+}
+
+/** Tell the server which fields do not count. They are sent all the same, so that their values come back. */
+function markHiddenFields({ formData }) {
+  for (const part of form.querySelectorAll("[data-sealed], [data-needs]")) {
+    if (getComputedStyle(part).display !== "none") continue;
+    for (const field of part.querySelectorAll("input, select, textarea")) formData.set(`${field.name}_hidden`, "yes");
+  }
 }
 
 /** Return whether the election, a question or a quorum is set to go by weight. */
@@ -36,7 +44,11 @@ function mayUseWeights() {
 /** An instant run-off fills one seat. For more, the same ranking is counted as a transferable vote. */
 function fitMethodToSeats(seats) {
   const method = form.elements[seats.name.replace("seats", "method")];
-  if (method.value === "irv" && Number(seats.value) > 1) method.value = "scottish-stv";
+  const wasIrv = form.elements[seats.name.replace("seats", "was_irv")];
+  if (method.value !== "irv" && !wasIrv.value) return;
+  const hasSeveral = Number(seats.value) > 1;
+  method.value = hasSeveral ? "scottish-stv" : "irv";
+  wasIrv.value = hasSeveral ? "yes" : "";
 }
 
 /** Name the ticked groups in the summary of "Only for", which stays in view when that is folded. */
@@ -68,10 +80,12 @@ for (const button of form.querySelectorAll(".add [name=do]")) {
 form.addEventListener("input", ({ target }) => {
   showRulesForSecrecy();
   if (target.name.endsWith(".seats")) fitMethodToSeats(target);
+  if (target.name.endsWith(".method")) form.elements[target.name.replace("method", "was_irv")].value = "";
   if (target.name.endsWith(".groups")) listGroups(target.closest(".only-for"));
   clearTimeout(timer);
   timer = setTimeout(updatePreview, PAUSE_MS);
 });
+form.addEventListener("formdata", markHiddenFields);
 addEventListener("pageshow", showRulesForSecrecy); // Back restores the form after this script has run
 showRulesForSecrecy();
 document.getElementById("update-preview").hidden = true;

@@ -4,10 +4,10 @@ from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from quorate_counting.questions import Question
-from quorate_web.desk.elections.election_form import questions_in, read_questions
+from quorate_web.desk.elections.election_form import questions_in, read_questions, without_hidden
 from quorate_web.desk.elections.question_form import (
     Fields,
-    details_in,
+    current_details,
     groups_of,
     method_of,
     without_asking,
@@ -52,7 +52,7 @@ def preview_ballot(form: Form) -> BallotPreview:
     return BallotPreview(
         title=form.text("title"),
         description=read_paragraphs(form.value("description")),
-        questions=[_preview_question(fields) for fields in questions_in(form.fields)],
+        questions=list(map(_preview_question, questions_in(without_hidden(form.fields)))),
     )
 
 
@@ -62,7 +62,7 @@ def _preview_question(fields: Fields) -> QuestionPreview:
         text=read_paragraphs(fields.get("text", "")),
         kind=method.kind,
         choices=read_lines(fields.get("choices", "")),
-        details={row.get("choice", "").strip(): row for row in details_in(fields).values()},
+        details={row["choice"]: row for row in current_details(fields).values()},
         groups=groups_of(fields),
     )
     if not as_typed.choices and not method.is_motion:

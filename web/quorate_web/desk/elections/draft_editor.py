@@ -63,10 +63,12 @@ from quorate_web.desk.elections.election_form import (
     new_election,
     questions_in,
     read_form,
+    require_placed_details,
     with_proposed_complaints,
     with_question_groups,
     with_template_word,
     with_usual_access,
+    without_hidden,
 )
 from quorate_web.desk.elections.home import list_elections
 from quorate_web.desk.elections.question_form import Fields, details_in, groups_of
@@ -295,7 +297,8 @@ async def write(ctx: DeskContext) -> Response:
 
 
 async def _save(ctx: DeskContext) -> Response:
-    filled = await _with_short_name(ctx)
+    filled = await _with_short_name(ctx, without_hidden(ctx.filled))
+    require_placed_details(filled)
     if ctx.form.is_set("voters"):
         filled = await ctx.desk.members(partial(voter_choice.with_listed_voters, filled=filled))
     election, table = read_form(filled)
@@ -304,10 +307,10 @@ async def _save(ctx: DeskContext) -> Response:
     return await _save_draft(ctx, election)
 
 
-async def _with_short_name(ctx: DeskContext) -> FormFields:
+async def _with_short_name(ctx: DeskContext, filled: FormFields) -> FormFields:
     """Return the form with a short name. Unless one was entered, it comes from the title."""
-    if ctx.form.text("name"):
-        return ctx.filled
+    if Form(filled).text("name"):
+        return filled
     title = ctx.form.text("title")
     if not title:
         raise FormError(FieldError("title", lazy("Fill in this field.")))
@@ -317,7 +320,7 @@ async def _with_short_name(ctx: DeskContext) -> FormFields:
     free_name = next(candidates)
     while await find_election(ctx, free_name) is not None:  # a past decision has it
         free_name = next(candidates)
-    return {**ctx.filled, "name": [free_name]}
+    return {**filled, "name": [free_name]}
 
 
 async def _save_draft(ctx: DeskContext, election: WrittenElection) -> Response:
@@ -428,8 +431,10 @@ async def _show_form(  # noqa: PLR0913 - the form, and what to point out in it
         has_lasting_codes = await uses_lasting_codes(ctx)
         voter_options = await ctx.desk.members(partial(voter_choice.read_options, filled=filled))
     form = Form(filled)
-    if has_weights and form.is_set("voters") and not form.is_set("weighted"):
-        filled = {**filled, "weighted": ["no"]}  # a committee counts by heads
+    # A committee counts by heads. Trying one out must not answer that for whole groups.
+    is_for_committee = form.is_set("voters") and ctx.request.method == "GET"
+    if has_weights and is_for_committee and not form.is_set("weighted"):
+        filled = {**filled, "weighted": ["no"]}
     chosen_groups = groups_in(filled)
     page = ElectionFormPage(
         filled={**filled, "groups": chosen_groups or [""]},

@@ -40,6 +40,7 @@ from quorate_record.formats.meeting_vote import MIN_BALLOTS
 from quorate_web.desk.elections.question_form import (
     SEATS_MEANT,
     details_in,
+    doubtful_details,
     field_at,
     question_fields,
     question_table,
@@ -253,6 +254,7 @@ def _flag_fields(definition: Definition, *, has_trustees: bool) -> FormFields:
     ticked = [flag for flag in FLAGS if getattr(definition, flag)]
     if has_trustees:
         ticked += [field for flag, field in TRUSTEES_FIELDS.items() if flag in ticked]
+        ticked += TRUSTEES_FIELDS  # as in a new form, for an officer who gives up the trustees
     return {field: ["yes"] for field in ticked}
 
 
@@ -348,6 +350,29 @@ def apply_command(filled: FormFields, command: str) -> tuple[FormFields, str]:
         field = "c0_statement" if details_in(questions[number]) else "choices"
         focus = f"q{number}.{field}"
     return with_questions(filled, questions), focus
+
+
+def without_hidden(filled: FormFields) -> FormFields:
+    """Return the fields that count.
+
+    The form's script hides those that the chosen secrecy or method lacks, and marks them. They are
+    still sent and shown again, so they are as they were when the officer undoes that choice.
+    """
+    return {name: values for name, values in filled.items() if f"{name}_hidden" not in filled}
+
+
+def require_placed_details(filled: FormFields) -> None:
+    """Raise FormError to ask, once and for all questions, whose details may follow a new name."""
+    reason = lazy(
+        "This is not one of the choices any more. If only the name has changed, enter the new one. "
+        "Otherwise save again, and these details are left out."
+    )
+    errors = list[FieldError]()
+    for index, fields in enumerate(questions_in(filled)):
+        for number in doubtful_details(fields):
+            errors.append(FieldError(f"q{index}.c{number}_choice", reason))
+    if errors:
+        raise FormError(*errors)
 
 
 def read_form(filled: FormFields) -> tuple[WrittenElection, Table]:

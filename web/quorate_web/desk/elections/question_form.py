@@ -3,7 +3,7 @@
 A field has the name of its key in the file. A rule has three: `majority` for the amount,
 `majority_is` for the comparison and `majority_of` for the base. The comparison is empty until the
 officer has chosen one. The fields of a choice's details begin with `cM_`. They name their choice,
-so they survive when the choices are reordered.
+so they follow it when the choices are reordered, and leave with it when it is removed.
 """
 
 import re
@@ -24,6 +24,7 @@ from quorate_counting.questions import (
 from quorate_counting.registry import PLURALITY, CountingMethod, find_method
 from quorate_counting.rules import Threshold
 from quorate_office.election_toml import ANSWER_FIELDS, Table, question_settings
+from quorate_office.roll.similarity import is_variant
 from quorate_web.desk.fields import FieldError, FormError, read_lines, read_number, read_paragraphs
 from quorate_web.server.i18n import lazy
 
@@ -284,39 +285,73 @@ def _details_table(row: Fields) -> Table:
     return {name: value for name, value in given.items() if value}
 
 
-def _details(prefix: str, fields: Fields) -> Table:
-    """Convert the choices' details, by the choice's name. Raises FormError."""
-    details = Table()
-    for number, row in details_in(fields).items():
-        field = f"{prefix}c{number}_choice"
-        name = _choice_of(row)
-        table = _details_table(row)
-        if not table:
+def _new_choices(fields: Fields) -> list[str]:
+    """Return the choices that were typed since the rows of details were made."""
+    known = {_choice_of(row) for row in details_in(fields).values()}
+    return [choice for choice in _choices(fields) if choice not in known]
+
+
+def current_details(fields: Fields) -> dict[int, Fields]:
+    """Return the rows that are filled in. One whose name was respelt gets the new spelling."""
+    rows = details_in(fields)
+    choices = _choices(fields)
+    former_names = [_choice_of(row) for row in rows.values() if _choice_of(row) not in choices]
+    new_choices = _new_choices(fields)
+    current = dict[int, Fields]()
+    for number, row in rows.items():
+        if not _details_table(row):
             continue
+        name = _choice_of(row)
+        if name in former_names:
+            variants = [choice for choice in new_choices if is_variant(name, choice)]
+            is_clear = len(variants) == 1 and _count_variants(variants[0], former_names) == 1
+            name = variants[0] if is_clear else name
+        current[number] = {**row, "choice": name}
+    return current
+
+
+def _count_variants(name: str, others: Sequence[str]) -> int:
+    return sum(is_variant(name, other) for other in others)
+
+
+def doubtful_details(fields: Fields) -> list[int]:
+    """Return the rows whose choice may have a new name, unless the officer has been asked.
+
+    A choice was plainly removed if none was added. If none has stayed, it is another list.
+    """
+    choices = _choices(fields)
+    rows = current_details(fields)
+    taken = {_choice_of(row) for row in rows.values()}
+    added = [choice for choice in _new_choices(fields) if choice not in taken]
+    if not added or set(read_lines(fields.get("choices", ""))) <= set(added):
+        return []
+    return [
+        number
+        for number, row in rows.items()
+        if _choice_of(row) not in choices and not row.get("asked")
+    ]
+
+
+def _details(prefix: str, fields: Fields) -> Table:
+    """Convert the details of the present choices, by the choice's name. Raises FormError."""
+    details = Table()
+    choices = _choices(fields)
+    for number, row in current_details(fields).items():
+        name = _choice_of(row)
         if name in details:
-            raise FormError(FieldError(field, lazy("This appears twice.")))
-        if name not in _choices(fields):
-            error = lazy("This is not one of the choices. Correct the name, or clear this entry.")
-            raise FormError(FieldError(field, error))
-        details[name] = table
+            raise FormError(FieldError(f"{prefix}c{number}_choice", lazy("This appears twice.")))
+        if name in choices:
+            details[name] = _details_table(row)
     return details
 
 
 def with_all_details(fields: Fields) -> Fields:
-    """Return the question with details for every choice. Those that are filled in stay."""
-    rows = [row for row in details_in(fields).values() if _details_table(row)]
-    with_details = {_choice_of(row) for row in rows}
-    choices = _choices(fields)[: MAX_CHOICES["choosing"]]
-    positions = {choice: position for position, choice in enumerate(choices)}
-    rows += [{"choice": choice} for choice in positions if choice not in with_details]
-    rows.sort(key=lambda row: positions.get(_choice_of(row), -1))  # unknown choices come first
-    return {**without_details(fields), **_numbered(rows)}
-
-
-def without_stray_details(fields: Fields) -> Fields:
-    """Return the question without the details of choices that it no longer has."""
-    choices = _choices(fields)
-    rows = [row for row in details_in(fields).values() if _choice_of(row) in choices]
+    """Return the question with details for every choice, after those that the form asks about."""
+    current = current_details(fields)
+    by_choice = {_choice_of(row): row for row in current.values()}
+    choices = dict.fromkeys(_choices(fields)[: MAX_CHOICES["choosing"]])
+    rows = [{**current[number], "asked": "yes"} for number in doubtful_details(fields)]
+    rows += [{**by_choice.get(choice, {}), "choice": choice, "asked": ""} for choice in choices]
     return {**without_details(fields), **_numbered(rows)}
 
 
@@ -338,7 +373,7 @@ def field_at(fields: Fields, place: Sequence[str | int]) -> str:
     """Return the field for a path in a question's table."""
     match place:
         case ["details", choice, key]:
-            rows = details_in(fields).items()
+            rows = current_details(fields).items()
             number = next(number for number, row in rows if _choice_of(row) == choice)
             detail = "upload" if key == "photo" else key
             return f"c{number}_{detail}"

@@ -38,7 +38,7 @@ from quorate_web.desk.elections.election_form import (
     read_rare_weights,
     with_questions,
 )
-from quorate_web.desk.elections.question_form import question_fields, without_stray_details
+from quorate_web.desk.elections.question_form import question_fields
 from quorate_web.desk.fields import DeskForm, FieldError, FormError, read_number
 from quorate_web.desk.mail.mail_state import meeting_mail
 from quorate_web.desk.meetings.amendments import Amendments, read_amendments
@@ -406,8 +406,7 @@ async def _vote_draft(
     ctx: DeskContext, meeting: Meeting, submitted: VoteForm, old: MeetingVote | None
 ) -> VoteDraft:
     """Return the draft of a vote. Settings that the form lacks stay. Raises FormError."""
-    # The form has no fields for statements, so a removed candidate's cannot be cleared by hand.
-    questions = read_questions(list(map(without_stray_details, questions_in(ctx.form.fields))))
+    questions = read_questions(questions_in(ctx.form.fields))
     title = submitted.title or title_for(questions[0].text)
     if old and old.draft.questions and title == old.draft.title:
         title = retitled(old.draft, questions[0].text)
