@@ -130,7 +130,8 @@ def _put_set(  # noqa: PLR0913, PLR0917 - a draft, and its key
         settled_unit(codes)  # raises while the unit of the members' shares is being changed
     write_attachments(folder, written.attachments)
     drafting.fetch_attachments(client, folder, written)
-    _put_attachments(client, folder, written.definition.questions)
+    for content in written.attachments.values():  # the cluster may lack room for them (rule 2)
+        client.put_attachment(content)
 
     with intents.changing(client, codes):
         drop_unannounced(client, codes)
