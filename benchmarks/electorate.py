@@ -24,6 +24,7 @@ from pathlib import Path
 from quorate_client import Client
 from quorate_client.sync import download_record
 from quorate_office.elections import manage
+from quorate_office.votes.lookup import look_up
 from quorate_record.formats import archive
 from support.clubs.electorates import (
     HELD,
@@ -89,7 +90,7 @@ def _size_records(client: Client, folder: Path, past: int) -> None:
     def hold(name: str, settings: str) -> int:
         announce_file(client, write_election(folder, name, HELD, settings))
         files = archive.read(download_record(client, client.get_election(name).sealed))
-        manage.annul(client, folder, name, "a benchmark")
+        manage.annul(client, folder, look_up(client, name), "a benchmark")
         return sum(map(len, files.values()))  # the archive pads them
 
     import_members(client, folder, [f"Member {at}" for at in range(5)])

@@ -152,12 +152,19 @@ def merge_parts(name: str, terms: SetTerms, parts: Sequence[Election]) -> Electi
     whole.incomplete = any(part.incomplete for part in parts)
     if all(part.HasField("delete_time") for part in parts):
         whole.delete_time.CopyFrom(leading.delete_time)
-    whole.corrections.extensions.extend(leading.corrections.extensions)
+    whole.corrections.MergeFrom(shared_corrections(parts))
+    return whole
+
+
+def shared_corrections(parts: Sequence[Election]) -> pb.Corrections:
+    """Return a set's extensions, and the notices that all its standing parts have."""
+    leading = leading_part(parts)
+    shared = pb.Corrections(extensions=leading.corrections.extensions)
     standing = [part for part in parts if not part.annulled_because]
     for notice in leading.corrections.notices:
         if all(_has_notice(part, notice.text) for part in standing):
-            whole.corrections.notices.append(notice)
-    return whole
+            shared.notices.append(notice)
+    return shared
 
 
 def _has_notice(election: Election, text: str) -> bool:

@@ -3,9 +3,9 @@
 from datetime import UTC
 from typing import TYPE_CHECKING
 
-from quorate_client import Client, LocalError
+from quorate_client import LocalError
 from quorate_common.messages import Message
-from quorate_proto.v1.election_pb2 import Election
+from quorate_proto.v1.election_pb2 import Election, Paper
 
 if TYPE_CHECKING:
     from quorate_counting.publishing.publication import Publication
@@ -25,9 +25,9 @@ class Refused(LocalError):  # noqa: N818 - an outcome, shown as one
         return f"rejected ({self.args[0]})"
 
 
-def describe_awaited_paper(election: Election) -> Message:
+def describe_awaited_paper(paper: Paper) -> Message:
     """Return the message for an election whose count still waits for paper ballots."""
-    deadline = election.paper.deadline.ToDatetime(UTC)
+    deadline = paper.deadline.ToDatetime(UTC)
     return Message(
         f"online voting is over, and the count waits for paper ballots until "
         f"{deadline:%Y-%m-%dT%H:%M:%SZ}; enter them at the desk or with `quorate paper enter`. "
@@ -36,11 +36,10 @@ def describe_awaited_paper(election: Election) -> Message:
     )
 
 
-def require_no_paper_awaited(client: Client, name: str) -> None:
+def require_no_paper_awaited(election: Election) -> None:
     """Raise Refused if an election waits for its paper ballots."""
-    election = client.get_election(name)
     if election.paper.awaited:
-        raise Refused("AWAITS_PAPER", describe_awaited_paper(election))
+        raise Refused("AWAITS_PAPER", describe_awaited_paper(election.paper))
 
 
 def require_reviewed(publication: "Publication") -> None:

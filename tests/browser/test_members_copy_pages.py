@@ -14,6 +14,7 @@ from quorate_client import Client, Profile
 from quorate_client.sync import download_record
 from quorate_office.meetings import secret, votes
 from quorate_office.sealed.key_holder import open_and_publish
+from quorate_office.votes.lookup import look_up
 from quorate_proto.signing.encoding import to_base64
 from quorate_record.formats import archive
 from support.browsers.web_app import web_app
@@ -121,7 +122,11 @@ def test_a_review_of_write_ins_is_unsigned_until_it_is_confirmed(club):
     ]
     club.run("election", "close", "chair", "--yes")
     office = club.council.office
-    office(lambda client: open_and_publish(client, Path(), "chair", "", never_opened=False))
+    office(
+        lambda client: open_and_publish(
+            client, Path(), look_up(client, "chair"), "", never_opened=False
+        )
+    )
     accepted = {"chair": dict.fromkeys(("Zoë Park", "Mickey"), "Zoë Park")}
     office(lambda client: client.review_write_ins("chair", accepted))
 

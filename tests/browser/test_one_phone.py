@@ -11,7 +11,7 @@ from playwright.sync_api import Browser, Page, expect
 
 from quorate_client import ActionOutcome, Client, Hands, MeetingTerms, VoteDraft
 from quorate_counting.rules import Majority
-from quorate_office.letters.mailing import election_from_cluster
+from quorate_office.letters.describing import election_from_cluster
 from quorate_office.meetings import door, secret
 from quorate_office.meetings.changes import create_meeting
 from quorate_office.meetings.guests import add_guest
@@ -19,6 +19,7 @@ from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.votes import draft_of, motion
 from quorate_office.roll.credentials import CODES_FILE, open_codes
 from quorate_office.roll.directory import Directory
+from quorate_office.votes.lookup import look_up
 from quorate_proto.signing.codes import make_code
 from support.clubs import electorates
 from support.nodes.cluster import eventually
@@ -166,7 +167,9 @@ def test_a_couple_follows_the_agenda_and_takes_turns(club: Club, window: Window)
     expect(main).to_contain_text("Result of the show of hands")
     expect(page.locator("#agenda .outcome-line")).to_contain_text(["Adopted", "Rejected"])
     save_picture(page, "phone/one-phone-hands")
-    invited, _ = club.office(lambda client: election_from_cluster(client, "couple"))
+    invited, _ = club.office(
+        lambda client: election_from_cluster(client, look_up(client, "couple", meetings=True))
+    )
     assert [each.outcomes(str)[0].partition(":")[0].split()[0] for each in invited.agenda] == [
         "Adopted",
         "Rejected",

@@ -14,6 +14,7 @@ from quorate_office.meetings import secret
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
 from quorate_office.sealed.key_holder import open_and_publish
+from quorate_office.votes.lookup import look_up
 from quorate_record.crypto.onion import open_layer
 from quorate_record.trustees import decrypt
 from release.user import User
@@ -97,7 +98,9 @@ class Club:
         self.publish(name)
 
     def publish(self, name):
-        self.council.office(lambda of: open_and_publish(of, Path(), name, "", never_opened=False))
+        self.council.office(
+            lambda of: open_and_publish(of, Path(), look_up(of, name), "", never_opened=False)
+        )
         self.run("mail", "results", name, "--yes")
 
 
@@ -298,7 +301,11 @@ def test_a_voter_who_writes_a_name_learns_how_it_counts(club):
     loyal = club.vote(3, "Ann")
     club.run("election", "close", "chair", "--yes")
     office = club.council.office
-    office(lambda client: open_and_publish(client, Path(), "chair", "", never_opened=False))
+    office(
+        lambda client: open_and_publish(
+            client, Path(), look_up(client, "chair"), "", never_opened=False
+        )
+    )
     page = writers[1].open(club.link(1))
     page.get_by_role("link", name="See the result").click()
     expect(page.locator(".outcome")).to_have_text("No decision")
@@ -351,7 +358,9 @@ def test_a_changed_written_name_is_caught_by_its_voter(club, monkeypatch):
     invitation, cheated = club.link(0), club.vote(0, "Somebody else", "Zoe")
     monkeypatch.setattr(decrypt, "open_layer", renaming)
     club.run("election", "close", "renamed", "--yes")
-    club.council.office(lambda of: open_and_publish(of, Path(), "renamed", "", never_opened=False))
+    club.council.office(
+        lambda of: open_and_publish(of, Path(), look_up(of, "renamed"), "", never_opened=False)
+    )
     expect(cheated.open(invitation).locator(".problem")).to_contain_text("your vote is missing")
 
 

@@ -10,6 +10,7 @@ from quorate_office.elections import corrections, manage
 from quorate_office.roll.links import checking_link
 from quorate_office.sealed import key_holder
 from quorate_office.sign_in import ballots as sign_in
+from quorate_office.votes.lookup import look_up
 from quorate_proto.signing.codes import derive_part_code
 from quorate_proto.signing.encoding import to_base64
 from quorate_record.formats.definition import format_fingerprint
@@ -51,14 +52,18 @@ class Congress:
         terms = self.do(self.union.client.find_set, self.name).terms
         return f"/booth/?link=1#{urlencode(fields | {'e': format_fingerprint(terms.hash)})}"
 
+    def look_up(self, name):
+        return self.do(look_up, self.union.client, name)
+
     def annul(self, part):
-        self.do(manage.annul, self.union.client, self.union.folder, part, "A name was missing.")
+        union = self.union
+        self.do(manage.annul, union.client, union.folder, self.look_up(part), "A name was missing.")
 
     def count(self):
         client = self.union.client
-        self.do(manage.close, client, self.name)
+        self.do(manage.close, client, self.look_up(self.name))
         if self.kind == HELD:
-            arguments = (client, self.union.folder, self.name, PASSPHRASE)
+            arguments = (client, self.union.folder, self.look_up(self.name), PASSPHRASE)
             self.do(key_holder.open_and_publish, *arguments, never_opened=False)
 
     def page_link(self, path):
@@ -186,7 +191,13 @@ def test_replaced_code_casts_the_rest_and_the_old_one_says_so(congress, phone, k
     union = congress.union
     old_link = congress.link("Cal")
     congress.do(union.vote, congress.common, "Cal")
-    congress.do(corrections.replace_code, union.client, union.codes, congress.name, "Cal")
+    congress.do(
+        corrections.replace_code,
+        union.client,
+        union.codes,
+        congress.look_up(congress.name),
+        "Cal",
+    )
     sees(phone(old_link), "Your code was replaced.", f"{label(kind)} replaced")
 
     page = phone(congress.link("Cal"))

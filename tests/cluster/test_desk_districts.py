@@ -8,13 +8,12 @@ from urllib.parse import urlencode
 import pytest
 
 from quorate_client import Client, NotDone, SealedStage
-from quorate_office.election_sets import join_parts
 from quorate_office.elections import manage, set_announcing
 from quorate_office.roll import members
-from quorate_office.roll.latecomers import CURRENT_STATES
 from quorate_office.sealed import actions, key_holder
 from quorate_office.sealed.election_files import file_for
 from quorate_office.sealed.setup_folder import SetupFolder
+from quorate_office.votes.lookup import list_votes, look_up
 from support.clubs.districts import KINDS, MEMBERS, PASSPHRASE, Union, part_names
 from support.clubs.electorates import HELD, PLAIN
 from support.clubs.nominating import CHAIR, TREASURER, NominatingClub
@@ -49,9 +48,9 @@ def officer(union):
 def name(union):
     """A new name. The election is annulled afterwards if it still runs."""
     yield f"Congress {next(_serials)}"
-    for election in join_parts(union.client, union.client.list_elections()):
-        if election.state in CURRENT_STATES:
-            manage.annul(union.client, union.folder, election.name, "The test is over")
+    for election in list_votes(union.client):
+        if election.is_running:
+            manage.annul(union.client, union.folder, election, "The test is over")
 
 
 @pytest.fixture
@@ -128,7 +127,7 @@ def test_secret_ballots_go_from_the_form_to_their_deletion_with_one_step_each(un
     officer.press("End voting now", SURE)
     eventually(lambda: "Count the votes" in show(officer, name), "the count is due")
 
-    key_holder.find_key(union.client, union.folder, name).delete()
+    key_holder.find_key(union.client, union.folder, look_up(union.client, name)).delete()
     assert "Restore the key" in show(officer, name)
     upload = {"backup": ("key.secret", backup.content)}
     officer.browser.post("/secret/restore", data={"name": name, "passphrase": words}, files=upload)
@@ -141,7 +140,7 @@ def test_secret_ballots_go_from_the_form_to_their_deletion_with_one_step_each(un
     assert part_list.content == union.client.find_set(name).terms.part_list.written
 
     officer.press("Confirm the result", SURE)
-    assert not key_holder.find_key(union.client, union.folder, name).exists
+    assert not key_holder.find_key(union.client, union.folder, look_up(union.client, name)).exists
     assert "were deleted" in officer.press("Delete the ballots", SURE)
     officer.follow("Make a copy")
     assert ticked_districts(officer) == [[], ["North"], ["South"]]
@@ -272,12 +271,14 @@ def test_half_done_steps_are_shown_and_finished(union, officer, name):
     client.close_election(common)
     assert "Voting has ended for only 1 of 3 ballots" in show(officer, name)
     officer.press("End voting for all ballots", SURE)
-    key_holder.open_and_publish(client, union.folder, common, PASSPHRASE, never_opened=False)
+    key_holder.open_and_publish(
+        client, union.folder, look_up(client, common), PASSPHRASE, never_opened=False
+    )
     eventually(lambda: "Only 1 of 3 ballots have their result" in show(officer, name), "it waits")
     officer.press("Count the votes", {"passphrase": PASSPHRASE})
     eventually(lambda: "Certificate to print" in show(officer, name), "all are counted")
 
-    manage.confirm(client, union.folder, common)
+    manage.confirm(client, union.folder, look_up(client, common))
     assert "Only 1 of 3 results are confirmed" in show(officer, name)
     assert "Only 1 of 3" not in officer.press("Confirm the result", SURE)
 
@@ -304,7 +305,7 @@ def test_one_district_is_annulled_and_another_has_its_runoff(union, officer, nam
     officer.press("End voting now", SURE)
     if kind == HELD:
         key_holder.open_and_publish(
-            union.client, union.folder, name, PASSPHRASE, never_opened=False
+            union.client, union.folder, look_up(union.client, name), PASSPHRASE, never_opened=False
         )
     eventually(lambda: "Hold the run-off: North" in show(officer, name), "it is counted")
     officer.follow("Hold the run-off: North")

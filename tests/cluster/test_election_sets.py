@@ -16,7 +16,6 @@ from quorate_client import (
     reading_with,
 )
 from quorate_common.messages import message_of
-from quorate_office.election_sets import join_parts
 from quorate_office.elections import corrections, deleting, manage, set_announcing, set_drafts
 from quorate_office.elections.voters import missing_members
 from quorate_office.jobs.keys import KeySweeper
@@ -28,6 +27,7 @@ from quorate_office.roll.renewal import replace_unused_codes
 from quorate_office.sealed import key_holder
 from quorate_office.sealed.election_key import parse_backup
 from quorate_office.sealed.opening import agreed_record
+from quorate_office.votes.lookup import list_votes, look_up
 from quorate_record.audit.audit import audit
 from quorate_record.formats import archive
 from support.clubs.districts import KINDS, MEMBERS, PASSPHRASE, USUAL, Union, part_names
@@ -85,7 +85,7 @@ def states(union, name):
 
 def count_all(union, name):
     result = key_holder.open_and_publish(
-        union.client, union.folder, name, PASSPHRASE, never_opened=False
+        union.client, union.folder, look_up(union.client, name), PASSPHRASE, never_opened=False
     )
     assert result.outcome == ActionOutcome.DONE
 
@@ -108,7 +108,7 @@ def test_secret_set_is_counted_with_one_key_and_each_record_is_audited_alone(uni
     common, north, south = union.announce(name, HELD)
     union.vote_everywhere(name, MEMBERS["North"][:3], choice=0)
     union.vote_everywhere(name, MEMBERS["South"], choice=1)
-    assert manage.close(client, name).outcome == ActionOutcome.DONE
+    assert manage.close(client, look_up(client, name)).outcome == ActionOutcome.DONE
     count_all(union, name)
 
     counts = {
@@ -116,9 +116,9 @@ def test_secret_set_is_counted_with_one_key_and_each_record_is_audited_alone(uni
         for part in (common, north, south)
     }
     assert counts == {common: [3, 4], north: [3, 0], south: [0, 4]}
-    assert not manage.confirm(client, union.folder, north).is_key_spent
+    assert not manage.confirm(client, union.folder, look_up(client, north)).is_key_spent
     assert key_files(union, name) == [".secret", ".signed"]
-    assert manage.confirm(client, union.folder, name).deleted_key is not None
+    assert manage.confirm(client, union.folder, look_up(client, name)).deleted_key is not None
     assert key_files(union, name) == []
 
     keys = []
@@ -149,7 +149,7 @@ def test_interrupted_announcement_is_finished_by_repeating_it(union, name, kind,
     if step == "announce":
         assert list(set_drafts.review(client, setup).begun.unannounced) == part_names(name)[1:]
         assert refusal_code(union.electorate, name) == "set-interrupted"
-        assert refusal_code(manage.close, client, name) == "set-interrupted"
+        assert refusal_code(manage.close, client, look_up(client, name)) == "set-interrupted"
     assert set_announcing.announce(client, setup, PASSPHRASE).outcome == ActionOutcome.DONE
     assert set_drafts.review(client, setup).is_done
     assert [listed for listed in client.list_electorates() if not listed.name] == []
@@ -183,7 +183,10 @@ def test_file_that_changed_after_the_first_part_is_not_announced(union, name, mo
     assert refusal_code(set_announcing.discard, client, setup) == "set-changed-after-start"
 
     secrets_before = len(stored_ids(union.codes))
-    assert manage.annul(client, union.folder, name, "Sue stands.").act.outcome == ActionOutcome.DONE
+    assert (
+        manage.annul(client, union.folder, look_up(client, name), "Sue stands.").act.outcome
+        == ActionOutcome.DONE
+    )
     assert client.get_removal(name).annulled_because == "Sue stands."
     assert len(stored_ids(union.codes)) == secrets_before - 3
     assert set_announcing.announce(client, setup).outcome == ActionOutcome.DONE
@@ -197,21 +200,24 @@ def test_interrupted_extension_and_close_are_finished_by_repeating_them(
 ):
     client = union.client
     parts = union.announce(name, kind)
-    assert refusal_code(manage.extend, client, parts[1], LATER) == "part-of-set"
+    assert refusal_code(manage.extend, client, look_up(client, parts[1]), LATER) == "part-of-set"
     failing_at(
         monkeypatch, client, "extend_as_officer" if kind == PLAIN else "submit_action_once", 2
     )
     with pytest.raises(NotDone):
-        manage.extend(client, name, LATER)
-    assert manage.extend(client, name, LATER).outcome == ActionOutcome.DONE
+        manage.extend(client, look_up(client, name), LATER)
+    assert manage.extend(client, look_up(client, name), LATER).outcome == ActionOutcome.DONE
     assert {client.get_election(part).end_time.ToDatetime(UTC) for part in parts} == {LATER}
-    assert manage.extend(client, name, LATER).outcome == ActionOutcome.END_TIME_NOT_LATER
+    assert (
+        manage.extend(client, look_up(client, name), LATER).outcome
+        == ActionOutcome.END_TIME_NOT_LATER
+    )
 
     failing_at(monkeypatch, client, "close_election", 2)
     with pytest.raises(NotDone):
-        manage.close(client, name)
+        manage.close(client, look_up(client, name))
     assert states(union, name)[1:] == [ElectionState.OPEN] * 2
-    assert manage.close(client, name).outcome == ActionOutcome.DONE
+    assert manage.close(client, look_up(client, name)).outcome == ActionOutcome.DONE
     assert ElectionState.OPEN not in states(union, name)
 
 
@@ -221,14 +227,14 @@ def test_new_code_works_in_the_parts_without_a_ballot(union, name, kind):
     common, north, _ = union.announce(name, kind)
     old_code = union.code_of(name, "Ada")
     union.vote(common, "Ada")
-    new = corrections.replace_code(union.client, union.codes, name, "Ada")
+    new = corrections.replace_code(union.client, union.codes, look_up(union.client, name), "Ada")
     assert new.here.outcome == Replaced.REPLACED
     assert new.others.names(Replaced.HAS_VOTED) == [common]
     with pytest.raises(Unauthenticated):
         union.vote(north, "Ada", code=old_code)
     union.vote(north, "Ada")
 
-    spent = corrections.replace_code(union.client, union.codes, north, "Ada")
+    spent = corrections.replace_code(union.client, union.codes, look_up(union.client, north), "Ada")
     assert (spent.here.outcome, list(spent.others)) == (Replaced.HAS_VOTED, [])
 
 
@@ -236,7 +242,9 @@ def test_new_code_works_in_the_parts_without_a_ballot(union, name, kind):
 def test_latecomer_gets_all_ballots_of_their_district(union, name):
     common, _, south = union.announce(name)
     new = corrections.NewMember(group="South")
-    admitted = corrections.admit(union.client, union.codes, common, "Ivy", new=new)
+    admitted = corrections.admit(
+        union.client, union.codes, look_up(union.client, common), "Ivy", new=new
+    )
     ballots = union.electorate(name).ballots([admitted.member.login_id])["Ivy"]
     assert [ballot.part.name for ballot in ballots] == [common, south]
     union.vote_everywhere(name, ["Ivy"])
@@ -250,16 +258,18 @@ def test_member_in_the_wrong_district_keeps_their_code_and_loses_the_unused_ball
 ):
     client = union.client
     _, north, south = union.announce(name, kind)
-    corrections.replace_code(client, union.codes, name, "Ada")
+    corrections.replace_code(client, union.codes, look_up(client, name), "Ada")
     code = union.code_of(name, "Ada")
     movable("South")
-    assert [member.login_id for member in missing_members(client, union.codes, name)] == ["Ada"]
-    assert corrections.admit(client, union.codes, name, "Ada").is_new
+    assert [
+        member.login_id for member in missing_members(client, union.codes, look_up(client, name))
+    ] == ["Ada"]
+    assert corrections.admit(client, union.codes, look_up(client, name), "Ada").is_new
 
     assert union.code_of(name, "Ada") == code
     assert union.electorate(name).other_ballots("Ada") == ([north], [])
     assert north not in [election.name for election in kept_ballots(client, "Ada")]
-    corrections.replace_code(client, union.codes, name, "Ada")
+    corrections.replace_code(client, union.codes, look_up(client, name), "Ada")
     for old_or_new in (code, ""):
         with pytest.raises(Unauthenticated):
             union.vote(north, "Ada", code=old_or_new)
@@ -273,7 +283,7 @@ def test_member_who_voted_in_the_wrong_district_keeps_that_ballot(union, name, m
     _, north, south = union.announce(name)
     union.vote(north, "Ada")
     movable("South")
-    corrections.admit(union.client, union.codes, name, "Ada")
+    corrections.admit(union.client, union.codes, look_up(union.client, name), "Ada")
     assert union.electorate(name).other_ballots("Ada") == ([], [north])
     union.vote(south, "Ada")
 
@@ -284,7 +294,9 @@ def test_member_who_was_moved_by_mistake_gets_their_ballot_back(union, name, mov
     for district in ("South", "North"):
         movable(district)
         assert [member.login_id for member in union.electorate(name).missing()] == ["Ada"]
-        assert corrections.admit(union.client, union.codes, name, "Ada").is_new
+        assert corrections.admit(
+            union.client, union.codes, look_up(union.client, name), "Ada"
+        ).is_new
     assert union.electorate(name).other_ballots("Ada") == ([south], [])
     union.vote_everywhere(name, ["Ada"])
     assert union.client.get_election(north, as_officer=True).turnout.voted == 1
@@ -309,16 +321,18 @@ def test_one_part_is_annulled_alone_and_the_key_goes_with_the_last(cluster, unio
     client = union.client
     common, north, south = union.announce(name, HELD)
     union.vote_everywhere(name, EVERYBODY)
-    assert not manage.annul(client, union.folder, south, "A name was missing.").is_key_spent
+    assert not manage.annul(
+        client, union.folder, look_up(client, south), "A name was missing."
+    ).is_key_spent
     assert [ballot.part.name for ballot in union.electorate(name).ballots(["Eli"])["Eli"]] == [
         common
     ]
-    manage.close(client, name)
+    manage.close(client, look_up(client, name))
     count_all(union, name)
     for part in (common, north):
         KeySweeper(union.folder, lambda: Client(cluster.folder)).sweep()
         assert key_files(union, name) == [".secret", ".signed"]
-        manage.confirm(client, union.folder / "another desk", part)
+        manage.confirm(client, union.folder / "another desk", look_up(client, part))
     KeySweeper(union.folder, lambda: Client(cluster.folder)).sweep()
     assert key_files(union, name) == []
 
@@ -327,14 +341,16 @@ def test_one_part_is_annulled_alone_and_the_key_goes_with_the_last(cluster, unio
 def test_backup_of_the_key_counts_all_parts(union, name):
     client = union.client
     parts = union.announce(name, HELD)
-    _, key = key_holder.find_held(client, union.folder, name)
+    _, key = key_holder.find_held(client, union.folder, look_up(client, name))
     backup = parse_backup(key.path.read_bytes())
     key.delete()
     union.vote_everywhere(name, EVERYBODY)
-    manage.close(client, name)
-    key.restore(backup, key_holder.wanted_key(client, name), PASSPHRASE)
+    manage.close(client, look_up(client, name))
+    key.restore(backup, key_holder.wanted_key(client, look_up(client, name)), PASSPHRASE)
     assert refusal_code(count_all, union, name) == "key-is-copy"
-    key_holder.open_and_publish(client, union.folder, name, PASSPHRASE, never_opened=True)
+    key_holder.open_and_publish(
+        client, union.folder, look_up(client, name), PASSPHRASE, never_opened=True
+    )
     assert {client.get_sealed_election(part).stage for part in parts} == {SealedStage.PROVISIONAL}
 
 
@@ -343,19 +359,23 @@ def test_deleting_takes_the_whole_set(union, name):
     client = union.client
     parts = union.announce(name)
     union.vote_everywhere(name, ["Ada", "Eli"])
-    assert refusal_code(deleting.delete, client, union.folder, name) == "not-finished"
-    manage.close(client, name)
+    assert (
+        refusal_code(deleting.delete, client, union.folder, look_up(client, name)) == "not-finished"
+    )
+    manage.close(client, look_up(client, name))
     for part in parts:
         client.wait_results(part)
-    assert refusal_code(deleting.delete, client, union.folder, parts[1]) == "part-of-set"
-    result, was_deleted = deleting.delete(client, union.folder, name)
-    assert (result.outcome, was_deleted) == (ActionOutcome.DONE, False)
+    assert (
+        refusal_code(deleting.delete, client, union.folder, look_up(client, parts[1]))
+        == "part-of-set"
+    )
+    assert not look_up(client, name).is_deleted
+    result = deleting.delete(client, union.folder, look_up(client, name))
+    assert result.outcome == ActionOutcome.DONE
     electorates = {part.electorate for part in client.find_set(name).parts}
     assert electorates.isdisjoint(stored_ids(union.codes))
-    [listed] = [
-        entry for entry in join_parts(client, client.list_elections()) if entry.part_of == name
-    ]
-    assert (listed.name, listed.HasField("delete_time")) == (name, True)
+    [listed] = [vote for vote in list_votes(client) if vote.whole == name]
+    assert (listed.name, listed.is_deleted) == (name, True)
 
 
 @extended
@@ -368,7 +388,7 @@ def test_set_for_members_only_is_read_with_any_parts_token(union, name):
     with reading_with(token):
         assert client.find_set(name).read_tokens.keys() & parts
         assert client.find_set(parts[2])
-    corrections.disclose(client, name)
+    corrections.disclose(client, look_up(client, name))
     with reading_with(b""):
         assert [part.name for part in client.find_set(name).parts] == parts
 

@@ -25,7 +25,7 @@ from quorate_office.checks import on_demand
 from quorate_office.election_toml import read_election_file
 from quorate_office.elections import drafting, manage
 from quorate_office.jobs.keys import KeySweeper
-from quorate_office.letters.mailing import election_from_cluster
+from quorate_office.letters.describing import election_from_cluster
 from quorate_office.mail.entries import address_book
 from quorate_office.meetings.chairing import delete_meeting
 from quorate_office.roll import members
@@ -40,6 +40,7 @@ from quorate_office.roll.renewal import replace_unused_codes
 from quorate_office.sealed import actions, announcing, setups
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.store.database import STORE_FILE
+from quorate_office.votes.lookup import look_up
 from quorate_record.crypto.trustee_keys import derive_keys
 from quorate_record.meetings import MeetingTerms
 from quorate_record.trustees.files import PublicKeys
@@ -267,7 +268,11 @@ def test_a_meeting_follows_the_member_list(client):
 
 
 def mailed_code(client, folder, name, login):
-    book = address_book(client, codes_in(folder), election_from_cluster(client, name)[0])
+    book = address_book(
+        client,
+        codes_in(folder),
+        election_from_cluster(client, look_up(client, name, meetings=True))[0],
+    )
     return book.letters([login])[0].code
 
 
@@ -377,7 +382,7 @@ def test_an_announcement_and_a_correction_are_finished_after_a_full_disk(client,
     assert client.get_election(group).corrections.rekeyed == 1
     assert code != (now := codes_of(client, HERE, group)[ada])
     assert client.voter_by_code(code=now).name == ada
-    manage.annul(client, HERE, group, "a test")
+    manage.annul(client, HERE, look_up(client, group), "a test")
 
 
 @pytest.mark.parametrize("way", ["edit", "import"])

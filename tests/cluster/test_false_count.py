@@ -11,6 +11,7 @@ from quorate_client.sync import download_record
 from quorate_office.elections import manage
 from quorate_office.meetings import secret, votes
 from quorate_office.sealed.actions import publication
+from quorate_office.votes.lookup import look_up
 from quorate_record.formats import archive
 from quorate_record.trustees.decrypt import AuditedRecord
 from quorate_record.trustees.session import RefusedError
@@ -101,7 +102,7 @@ def test_a_meetings_chair_does_not_publish_a_false_count(client, tmp_path):
     with pytest.raises(LocalError, match="count differently"):
         hall.advance(vote)
     with pytest.raises(LocalError, match="count differently"):
-        manage.publish(client, vote)
+        manage.publish(client, look_up(client, vote))
     assert client.get_sealed_election(vote).stage == SealedStage.COUNTED
 
 

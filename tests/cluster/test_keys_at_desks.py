@@ -30,6 +30,7 @@ from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.store.database import Store
 from quorate_office.store.replication.connection import Connection
 from quorate_office.store.replication.errors import unavailable
+from quorate_office.votes.lookup import look_up
 from quorate_proto.signing.codes import derive_card_code
 from quorate_record.crypto.trustee_keys import derive_keys
 from quorate_record.formats import archive
@@ -193,7 +194,7 @@ def test_a_key_opens_only_the_recorded_ballots(client, desks, swept, monkeypatch
 
     def opens(folder, *, never_opened=True):
         return key_holder.open_and_publish(
-            client, folder, definition.title, WORDS, never_opened=never_opened
+            client, folder, look_up(client, definition.title), WORDS, never_opened=never_opened
         )
 
     def replace_hash(ballots):
@@ -220,7 +221,7 @@ def test_a_key_opens_only_the_recorded_ballots(client, desks, swept, monkeypatch
         assert decrypting.call_count == 1
     assert opens(b)
     assert swept(a) == [".secret", ".signed"]
-    assert manage.confirm(client, b, definition.title).act
+    assert manage.confirm(client, b, look_up(client, definition.title)).act
     eventually(lambda: swept(a) == [], "the first desk deletes its key")
 
 
@@ -275,8 +276,8 @@ def test_desks_take_turns_in_a_setup_with_trustees(client, desks, monkeypatch):
     eventually(lambda: client.get_sealed_election(name).response.waits_for, "a board")
     client.put_opening(definition.e, opened_by(tess, download_record(client, definition.e)))
     eventually(lambda: client.get_sealed_election(name).stage is SealedStage.COUNTED, "a count")
-    assert manage.publish(client, name)
-    assert manage.confirm(client, a, name).act
+    assert manage.publish(client, look_up(client, name))
+    assert manage.confirm(client, a, look_up(client, name)).act
 
 
 def test_tellers_keep_their_links_at_a_second_desk(client, desks):

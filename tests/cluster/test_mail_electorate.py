@@ -14,7 +14,7 @@ import pytest
 from quorate_cli.main import main
 from quorate_client import Client, NotFound, Profile, reading_with
 from quorate_office.elections.corrections import post_notice, replace_code
-from quorate_office.letters.mailing import election_from_cluster
+from quorate_office.letters.describing import election_from_cluster
 from quorate_office.mail import Kind, Mailer, Request, entries, link_requests
 from quorate_office.mail.runs import Runs
 from quorate_office.organisation.mail_account import MailAccount
@@ -23,6 +23,7 @@ from quorate_office.roll.credentials import open_codes
 from quorate_office.roll.electorates.announced import Electorate
 from quorate_office.roll.members import add_member, remove_member
 from quorate_office.store.database import Store
+from quorate_office.votes.lookup import look_up
 from quorate_proto.signing.encoding import from_base64
 from support.nodes.cluster import LocalCluster, eventually
 from support.processes.cli_user import Desk
@@ -221,7 +222,7 @@ def test_an_address_book_notices_changes_after_its_listing(officer, client):
     write()
     officer.type("election", "draft", "board.toml")
     officer.type("election", "announce", "board", "--yes")
-    election, _ = election_from_cluster(client, "board")
+    election, _ = election_from_cluster(client, look_up(client, "board", meetings=True))
     book = entries.address_book(client, open_codes(CODES), election)
     [ada, *_] = book.letters()
     replace_code(client, open_codes(CODES), "board", "Ada")

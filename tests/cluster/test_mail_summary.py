@@ -19,7 +19,6 @@ from quorate_counting.definition import Definition
 from quorate_office.jobs.mail import BackgroundSender
 from quorate_office.jobs.runner import Runner
 from quorate_office.mail import Kind, Mailer, Request, Search, State
-from quorate_office.mail.identity import identity_of
 from quorate_office.mail.printing import Order, prepare_letters
 from quorate_office.mail.queue import by_category
 from quorate_office.organisation.mail_account import MailAccount
@@ -27,6 +26,7 @@ from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import CodeList, open_codes
 from quorate_office.roll.members import add_member, edit_member, reissue_code, remove_member
 from quorate_office.store.database import Store
+from quorate_office.votes.lookup import look_up
 from quorate_proto.v1.roll_pb2 import ListVotersRequest
 from quorate_proto.v1.roll_pb2_grpc import RollServiceStub
 from support.nodes.cluster import LocalCluster, eventually
@@ -233,7 +233,7 @@ def test_interrupted_run_of_an_earlier_release_is_continued(client, server, tmp_
             INSERT INTO words VALUES ('board', 'invitation', 'Our subject', '');
             PRAGMA user_version = 1;
         """)
-        identity = identity_of(client.get_election("board"))
+        identity = look_up(client, "board").identity.hex()
         old.execute("INSERT INTO batches VALUES (1, 'board', 'invitation', ?, 1)", (identity,))
         for each, state in zip(letters, states, strict=True):
             code_hash = sha256(b"quorate/mail/1\0" + each.code.encode()).hexdigest()[:12]

@@ -20,6 +20,7 @@ from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.csv_import import Entry
 from quorate_office.roll.plan import Plan
 from quorate_office.sealed import key_holder
+from quorate_office.votes.lookup import look_up
 from quorate_operations.pki.issue import issue_officer
 from quorate_operations.recovery.recover import restore
 from quorate_proto.signing.encoding import to_base64
@@ -90,19 +91,21 @@ def club(tmp_path_factory):
         parts = union.announce("Congress", HELD, BY_SHARES)
         union.vote_everywhere("Congress", [*MEMBERS["North"], *MEMBERS["South"]])
         for name in ("Roof", "Congress", vote):
-            manage.close(client, name)
+            manage.close(client, look_up(client, name))
         for name in ("Roof", *parts, vote):
             set_peers(client, name, SealedStage.OPENING)
         client.backup(folder / "closed.backup")
         shutil.copytree(folder / "keys", folder / "saved-keys")
 
-        key_holder.open_and_publish(client, folder, "Roof", "", never_opened=False)
-        key_holder.open_and_publish(client, folder, "Congress", PASSPHRASE, never_opened=False)
+        key_holder.open_and_publish(client, folder, look_up(client, "Roof"), "", never_opened=False)
+        key_holder.open_and_publish(
+            client, folder, look_up(client, "Congress"), PASSPHRASE, never_opened=False
+        )
         hall.count(vote)
         client.backup(folder / "counted.backup")
         names = dict(zip(KINDS, ("Roof", NORTH, vote), strict=True))
         for kind, name in names.items():
-            manage.confirm(client, folder, name)
+            manage.confirm(client, folder, look_up(client, name))
             content = final_record(client, client.get_election(name).sealed)
             (folder / f"{kind}.qrecord").write_bytes(content)
         set_id = client.find_set("Congress").terms.set_id
@@ -304,8 +307,8 @@ def test_desk_asks_for_the_key_of_a_members_copy_and_resumes(club, tmp_path):
 def test_election_whose_record_is_refused_can_be_annulled_only_once_it_is_resumed(club, tmp_path):
     with restored(club, "closed.backup", tmp_path) as client:
         with suppress(QuorateError):
-            manage.annul(client, tmp_path, "Roof", "other votes")
+            manage.annul(client, tmp_path, look_up(client, "Roof"), "other votes")
         assert not client.get_election("Roof").annulled_because
         assert client.resume_election("Roof", record=None)
-        manage.annul(client, tmp_path, "Roof", "other votes")
+        manage.annul(client, tmp_path, look_up(client, "Roof"), "other votes")
         assert client.get_election("Roof").annulled_because == "other votes"

@@ -32,6 +32,7 @@ from quorate_office.roll.directory import Directory
 from quorate_office.roll.languages import set_language
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.store.database import STORE_FILE, Store
+from quorate_office.votes.lookup import look_up
 from quorate_record.meetings import MeetingTerms
 from quorate_web.desk.mail.mail_state import mailer_for
 from quorate_web.desk.portal import nominate
@@ -532,10 +533,10 @@ def test_only_a_district_nominates_its_delegate(club, name):
     club.deliver()
     club.officer.open(f"/election?name={name}")
     assert "Gus Guest" in club.officer.follow("Nominations")
-    manage.close(club.client, name)
+    manage.close(club.client, look_up(club.client, name))
     for part in club.client.find_set(name).parts:
         club.client.wait_results(part.name)
-    deleting.delete(club.client, club.folder, name)
+    deleting.delete(club.client, club.folder, look_up(club.client, name))
     assert find_call(club.folder, name) is None
 
 

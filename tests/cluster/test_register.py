@@ -18,6 +18,7 @@ from quorate_office.roll.credentials import CODES_FILE, open_codes
 from quorate_office.roll.members import add_member
 from quorate_office.store import salvage
 from quorate_office.store.database import Store
+from quorate_office.votes.lookup import look_up
 from quorate_web.desk import long_history
 from quorate_web.desk.elections.register import DECISIONS_SHOWN
 from support.clubs.board import NO, YES, Board
@@ -113,7 +114,7 @@ def test_register_follows_a_decision_through_erasure_and_deletion(office):
     Eraser(office.client, [office.folder]).erase("Bo Birch", wait_s=None)
     assert NAMES.replace("Bo Birch", "name erased") in read(office, "/decisions")
 
-    deleting.delete(office.client, office.folder, "boat")
+    deleting.delete(office.client, office.folder, look_up(office.client, "boat"))
     listed = read(office, "/decisions")
     assert f"{year}/2" in listed
     assert "The names were deleted with the ballots." in listed

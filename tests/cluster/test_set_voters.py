@@ -15,6 +15,7 @@ from quorate_office.elections import corrections, manage
 from quorate_office.organisation.settings import Organisation
 from quorate_office.sealed import key_holder
 from quorate_office.sign_in import ballots as sign_in
+from quorate_office.votes.lookup import look_up
 from quorate_record.formats.definition import format_fingerprint
 from support.clubs.districts import KINDS, MEMBERS, PASSPHRASE, USUAL, Union, part_names
 from support.clubs.electorates import HELD
@@ -170,11 +171,11 @@ def test_old_code_points_to_the_new_one_which_passes_over_an_annulled_ballot(uni
     common, north, _ = union.announce(name)
     union.vote(common, "Cal")
     options = as_member(union, name, "Cal", q1="Ann", q2="Nia")
-    corrections.replace_code(union.client, union.codes, name, "Cal")
+    corrections.replace_code(union.client, union.codes, look_up(union.client, name), "Cal")
     assert "your code was replaced" in quorate("vote", name, *options, status=3)
     assert ALL_CAST in quorate("vote", name, *as_member(union, name, "Cal", q1="Ann", q2="Nia"))
 
-    manage.annul(union.client, union.folder, north, "A name was missing.")
+    manage.annul(union.client, union.folder, look_up(union.client, north), "A name was missing.")
     assert ALL_CAST in quorate("vote", name, *as_member(union, name, "Di", q1="Ann", q2="Nia"))
     checked = quorate("vote", name, "--check", "--code-from", "code.txt")
     assert f"{north}: annulled: A name was missing." in checked
@@ -186,11 +187,13 @@ def test_secret_ballots_are_verified_and_certified_together(union, name, quorate
     options = as_member(union, name, "Ada", q1="Ben", q2="Ned")
     quorate("vote", *options, *fingerprint_option(union, name))
     union.vote_everywhere(name, MEMBERS["North"][1:])
-    manage.annul(union.client, union.folder, south, "A name was <missing>.")
-    manage.close(union.client, name)
+    manage.annul(union.client, union.folder, look_up(union.client, south), "A name was <missing>.")
+    manage.close(union.client, look_up(union.client, name))
     certify = ("election", "certificate", name, "--read-with", "code.txt")
     quorate(*certify, status=3)
-    key_holder.open_and_publish(union.client, union.folder, name, PASSPHRASE, never_opened=False)
+    key_holder.open_and_publish(
+        union.client, union.folder, look_up(union.client, name), PASSPHRASE, never_opened=False
+    )
 
     report = quorate("verify", name)
     assert "Ballots checked: 2. With something missing: 0." in report
@@ -207,7 +210,7 @@ def test_secret_ballots_are_verified_and_certified_together(union, name, quorate
 def test_desk_shows_and_certifies_the_whole_set(union, name):
     parts = union.announce(name)
     union.vote_everywhere(name, [*MEMBERS["North"], *MEMBERS["South"]])
-    manage.close(union.client, name)
+    manage.close(union.client, look_up(union.client, name))
     for part in parts:
         union.client.wait_results(part)
     with officer_at_desk(union.folder) as officer:

@@ -9,7 +9,6 @@ import pytest
 
 from quorate_cli.main import main
 from quorate_client import Client, SealedStage
-from quorate_office.election_sets import find_set
 from quorate_office.election_toml import read_election_file
 from quorate_office.elections.runoff import inherited_terms
 from quorate_office.letters.mailing import LetterElection
@@ -22,6 +21,7 @@ from quorate_office.roll.credentials import open_codes
 from quorate_office.sealed import announcing
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.sealed.setups import find_sealed
+from quorate_office.votes.lookup import look_up
 from quorate_replication.storage.data_dir import BOOTSTRAP_MARKER
 from support.clubs.districts import Union
 from support.clubs.electorates import codes_of
@@ -190,7 +190,7 @@ def test_lower_min_cast_still_opens_one_ballot(client, terminal):
 def test_district_with_too_few_ballots_does_not_hold_up_the_next(client, terminal):
     questions = f'{MOTION}groups = ["north"]\n{MOTION}groups = ["south"]\n'
     terminal.type("election", "announce", write("set", questions=questions), "--yes")
-    north, south = (part.name for part in find_set(client, "set").parts)
+    north, south = (part.name for part in look_up(client, "set").parts)
     Union(client, Path()).vote_everywhere("set", ["Ada", "Dan", "Eve", "Flo"])
     terminal.type("election", "close", "set", "--yes")
     refusal = terminal.type("election", "open", "set", "--yes", exit_code=6)

@@ -12,7 +12,8 @@ import pytest
 from quorate_client import ActionOutcome, AsyncClient, Client, Unauthenticated, VoterKey
 from quorate_office import folder_backup, sharing, sign_in
 from quorate_office.erasure.stores import StoredPeople
-from quorate_office.letters.mailing import Mailing, election_from_cluster
+from quorate_office.letters.describing import election_from_cluster
+from quorate_office.letters.mailing import Mailing
 from quorate_office.organisation.settings import Organisation
 from quorate_office.paper import Poll, marking
 from quorate_office.roll import members
@@ -23,6 +24,7 @@ from quorate_office.roll.electorates.writing import create
 from quorate_office.sign_in import Reason, attempts, pins
 from quorate_office.sign_in.delivery import Deliverer, NoLink
 from quorate_office.sign_in.identity import Identity
+from quorate_office.votes.lookup import look_up
 from quorate_proto.signing.codes import RANDOM_BYTES, make_code
 from quorate_record.meetings import MeetingTerms
 from quorate_web.desk.portal.app import close_portal, make_portal
@@ -209,7 +211,12 @@ def test_every_kind_of_ballot_gets_its_mailed_link(office):
     for name in names:
         electorate = Electorate.of(client, codes, name)
         letter = electorate.letters(["Jo"])[0] if electorate else codes["Jo"]
-        mailing = Mailing("Uni", "", (SITE,), ballot=election_from_cluster(client, name)[0])
+        mailing = Mailing(
+            "Uni",
+            "",
+            (SITE,),
+            ballot=election_from_cluster(client, look_up(client, name, meetings=True))[0],
+        )
         own, *also = office.desks[1].deliver([office.identity("jo")], name)[0].link.split("&also=")
         assert own == mailing.link(letter)
         mailed[name] = letter.code

@@ -16,7 +16,6 @@ from quorate_client import LocalError, SealedStage, acting_for
 from quorate_client.backups.archive import read_archive
 from quorate_client.backups.keys import load_identity
 from quorate_office import sharing
-from quorate_office.election_sets import standing_names
 from quorate_office.elections import manage
 from quorate_office.jobs.keys import KeySweeper
 from quorate_office.meetings import meeting_key, secret, votes
@@ -27,6 +26,7 @@ from quorate_office.sealed.kept_passphrases import kept_passphrase
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.store.database import Store
 from quorate_office.store.replication.connection import connection_of
+from quorate_office.votes.lookup import look_up
 from quorate_operations.backups.keys import ensure_backup_key
 from quorate_operations.recovery.recover import restore
 from quorate_proto.signing.encoding import to_base64
@@ -131,7 +131,7 @@ def count(office, name, asked=(), **answers):
     assert fields_of(election_page(office, name), "/secret/open") == list(asked)
     office.ada.post("/secret/open", data={"name": name, **answers}).raise_for_status()
     # On a busy machine, the desk answers with a page of progress, and counts on.
-    for part in standing_names(office.client, name):
+    for part in look_up(office.client, name).part_names:
         set_peers(office.client, part, SealedStage.PROVISIONAL)
 
 
@@ -177,9 +177,9 @@ def test_set_has_one_spare_whose_passphrase_goes_with_the_last_part(office):
         cast(office, part, list(codes_of(office.client, office.folder, part))[:3])
     close(office, "districts")
     count(office, "districts")
-    assert manage.confirm(office.client, office.folder, first).act
+    assert manage.confirm(office.client, office.folder, look_up(office.client, first)).act
     assert passphrase_of(office, spare)
-    assert manage.confirm(office.client, office.folder, second).act
+    assert manage.confirm(office.client, office.folder, look_up(office.client, second)).act
     assert not passphrase_of(office, spare)
 
 
@@ -306,7 +306,9 @@ def test_job_scrubs_a_passphrase_whose_key_no_desk_has_also_after_a_failure(offi
     assert passphrase_of(office, spare)
     with monkeypatch.context() as patch:
         patch.setattr(Store, "scrub", Mock(side_effect=LocalError("busy")))
-        assert manage.annul(office.client, office.folder, "gone", "a mistake").is_key_spent
+        assert manage.annul(
+            office.client, office.folder, look_up(office.client, "gone"), "a mistake"
+        ).is_key_spent
     assert not passphrase_of(office, spare)
     scrubs = connection_of(office.folder).head.scrubs
     sweep()

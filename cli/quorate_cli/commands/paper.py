@@ -8,6 +8,7 @@ from typing import Annotated
 
 import typer
 
+from quorate_cli.commands.election.next_step import next_hint
 from quorate_cli.options.actions import interrupt_hint, retry_hint
 from quorate_cli.options.codes import CodesOption, load_codes
 from quorate_cli.options.common import (
@@ -30,10 +31,11 @@ from quorate_client import ActionOutcome, LocalError, QuorateError, Unknown, new
 from quorate_client.files.io import read_file_or_pipe
 from quorate_common.commands import command_output
 from quorate_counting.formats.readings import Reading
-from quorate_office.election_sets import find_whole, is_part
+from quorate_office.elections.status import read_status
 from quorate_office.jobs.single_mail import send_now
 from quorate_office.mail import Mailer
 from quorate_office.paper import Poll, counting, marking, notices, printing, sheet, typed
+from quorate_office.votes.lookup import look_up
 from quorate_record.offline_votes import Papers
 
 app = typer.Typer(
@@ -198,8 +200,7 @@ def marks(settings: Settings, name: PollArgument, codes: CodesOption = None) -> 
     Example: quorate paper marks board
     """
     with settings.client() as client:
-        read_poll = Poll.whole if find_whole(client, name) else Poll.of
-        poll = read_poll(client, load_codes(codes), name)
+        poll = Poll.read(client, load_codes(codes), name)
         paper_marks = printing.list_marks(poll)
     if settings.json:
         rows = [_mark_json(paper_mark) for paper_mark in paper_marks]
@@ -371,11 +372,10 @@ def finish(  # noqa: PLR0913 - what the tellers confirm
     Example: quorate paper finish board --yes
     """
     with settings.client() as client:
-        if find_whole(client, name):
-            _finish_unmarked(settings, Poll.whole(client, load_codes(codes), name), yes=yes)
-            return
-        poll = Poll.of(client, load_codes(codes), name)
-        if poll.is_over:
+        poll = Poll.read(client, load_codes(codes), name)
+        if poll.parts:
+            _finish_unmarked(settings, poll, yes=yes)
+        elif poll.is_over:
             _print_finished(settings, poll, counting.send(poll))
         else:
             summary = counting.summarize(poll)
@@ -392,10 +392,10 @@ def _finish_unmarked(settings: Settings, poll: Poll, *, yes: bool) -> None:
     lines = [f"finished without papers: {name}" for name in finished]
     lines += [f"waits for its papers: {name}" for name in awaited]
     if awaited:
-        next_command = ["paper", "enter", *with_names(settings.flags(), awaited[0]), "FILE"]
+        words = with_names(settings.flags(), awaited[0])
+        lines.append(f"Next: {command_line('quorate', 'paper', 'enter', *words, 'FILE')}")
     else:
-        next_command = [*_next_command(settings, poll)]
-    lines.append(f"Next: {command_line('quorate', *next_command)}")
+        lines.append(f"Next: {_next_step(settings, poll)}")
     document = {"election": poll.name, "finished": finished, "awaited": awaited}
     console.print_result(document, *lines, as_json=settings.json)
 
@@ -490,19 +490,18 @@ def _print_finished(
     console.print_result(
         document,
         f"{verb}: {poll.name}; marks: {finished.marks:,}, papers: {finished.papers:,}",
-        f"Next: {command_line('quorate', *_next_command(settings, poll))}",
+        f"Next: {_next_step(settings, poll)}",
         as_json=settings.json,
     )
 
 
-def _next_command(settings: Settings, poll: Poll) -> Sequence[str]:
-    """Return the command that takes the poll on towards its result."""
-    if poll.election.meeting:
-        return ["meeting", "close", *with_names(settings.flags(), poll.election.meeting)]
-    if is_part(poll.election):  # that lists the parts which still wait
-        return ["paper", "finish", *with_names(settings.flags(), poll.election.part_of)]
-    if poll.sealed:
-        step = "open" if poll.sealed.key_holder else "status"
-    else:
-        step = "publish" if poll.definition.publish_by_hand else "result"
-    return settings.election_command(step, poll.name)
+def _next_step(settings: Settings, poll: Poll) -> str:
+    """Return what takes the poll on towards its result."""
+    if poll.vote.meeting:
+        words = with_names(settings.flags(), poll.vote.meeting)
+        return command_line("quorate", "meeting", "close", *words)
+    status = read_status(poll.client, look_up(poll.client, poll.vote.whole))
+    if status.next_step == "paper":  # this lists the parts which still wait
+        words = with_names(settings.flags(), status.vote.name)
+        return command_line("quorate", "paper", "finish", *words)
+    return next_hint(settings, status)

@@ -27,7 +27,7 @@ from quorate_office.roll import members
 from quorate_office.roll.credentials import CodeList, open_codes
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.languages import language_of, own_languages, parse_language
-from quorate_office.roll.latecomers import find_latecomers
+from quorate_office.roll.latecomers import find_latecomers, kept_ballots
 from quorate_office.roll.shares.notation import is_share
 from quorate_office.roll.shares.units import weight_unit
 from quorate_office.roll.voter_counts import list_scale
@@ -165,7 +165,7 @@ def edit(  # noqa: PLR0913 - a member has that many properties
             _print_part_of_total(client, code_list, member)
         print_renewals(saved.address_renewals)
         if group is not None:
-            warn_of_kept_ballots(client, member.login_id)
+            warn_of_kept_ballots(member.login_id, kept_ballots(client, member.login_id))
             _warn_if_late(client, member)
         for election in saved.affected_elections:
             console.print_note(group_change_warning(election))

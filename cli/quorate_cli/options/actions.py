@@ -12,9 +12,12 @@ from quorate_cli.output.outcomes import (
     CommandInterrupted,
     Rejected,
     RetryableError,
+    rejected,
     require_outcome,
 )
-from quorate_client import ActionOutcome, ActionResult, QuorateError, Unknown
+from quorate_client import ActionOutcome, ActionResult, Client, NotFound, QuorateError, Unknown
+from quorate_office.votes.lookup import look_up
+from quorate_office.votes.vote import Vote
 from quorate_proto.signing.actions import ID_BYTES
 
 
@@ -51,6 +54,16 @@ def require_done(result: ActionResult) -> str:
     )
 
 
+def require_vote(
+    client: Client, name: str, *, meetings: bool = False, removed: bool = False
+) -> Vote:
+    """Look a name up for an officer's action. An unknown one is rejected, as the nodes would."""
+    try:
+        return look_up(client, name, as_officer=True, meetings=meetings, removed=removed)
+    except NotFound:
+        raise rejected("ELECTION_NOT_FOUND") from None
+
+
 def print_warnings(warnings: Sequence[str]) -> None:
     """Print warnings about likely typos."""
     for warning in warnings:
@@ -80,11 +93,9 @@ def offer_correction_mail(settings: Settings, name: str) -> None:
     with suppress(QuorateError), settings.client() as client:
         if settings.json:
             return
-        from quorate_office.election_sets import election_or_set  # noqa: PLC0415 - rarely needed
-
-        election = election_or_set(client, name)
-        if election.meeting:
+        vote = look_up(client, name)
+        if vote.meeting:
             return
-        arguments = console.with_names(settings.flags(), election.part_of or name)
+        arguments = console.with_names(settings.flags(), vote.whole)
         command = command_line("quorate", "mail", "correction", *arguments)
         console.print_note(f"Tell the voters: {command}")

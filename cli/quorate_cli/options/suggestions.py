@@ -18,6 +18,7 @@ from quorate_client import (
     Unauthenticated,
     VoterKey,
 )
+from quorate_office.votes.lookup import announced_names, look_up_or_none
 from quorate_proto.v1.election_pb2 import Removal
 
 _KIND_BY_OUTCOME = {"ELECTION_NOT_FOUND": "election", "MEETING_NOT_FOUND": "meeting"}
@@ -68,10 +69,10 @@ def _explain_set(error: QuorateError, name: str, profile: Profile, access: Acces
     """If it is a set, which this command does not take, name its parts, and return true."""
     with Client(profile, timeout_s=_TIMEOUT_S) as client:
         client.use_read_token(access.read_token)
-        election_set = client.find_set(name)
-    if election_set is None or election_set.name != name or not election_set.parts:
+        vote = look_up_or_none(client, name)
+    parts = ", ".join(repr(part.name) for part in vote.parts if part.name != name) if vote else ""
+    if not parts:
         return False
-    parts = ", ".join(repr(part.name) for part in election_set.parts)
     message = f"{name!r} has several ballots, and this is done for one of them: {parts}"
     error.args = (f"rejected ({message})" if isinstance(error, Rejected) else message,)
     return True
@@ -121,10 +122,7 @@ def _election_names(client: Client, voters: list[VoterKey]) -> dict[str, str]:
         entries = client.list_my_elections(by=voter, page_size=_PAGE_SIZE)
         elections += [entry.election for entry in entries]
     by_title = {election.title.casefold(): election.name for election in elections}
-    by_name = {election.name.casefold(): election.name for election in elections}
-    sets = {election.part_of.casefold(): election.part_of for election in elections}
-    sets.pop("", None)
-    return by_title | by_name | sets
+    return by_title | {name.casefold(): name for name in announced_names(elections)}
 
 
 def _add_suggestions(error: QuorateError, kind: str, typed: str, names: Mapping[str, str]) -> None:

@@ -4,14 +4,13 @@ from collections.abc import Iterable
 
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line, with_names
-from quorate_client import Client
 from quorate_counting.display import quoted
 from quorate_counting.formats.model import listing
 from quorate_office.elections.corrections import NewCode
-from quorate_office.roll.electorates.announced import Electorate, Replaced
-from quorate_office.roll.electorates.sets import OtherBallots, SetElectorate
+from quorate_office.roll.electorates.announced import Replaced
+from quorate_office.roll.electorates.sets import OtherBallots
 from quorate_office.roll.electorates.upkeep import Renewal
-from quorate_office.roll.latecomers import kept_ballots
+from quorate_office.votes.vote import Vote
 
 
 def print_renewals(renewals: Iterable[Renewal]) -> None:
@@ -56,14 +55,9 @@ def _command(*words: str, names: list[str]) -> str:
     return command_line("quorate", *words, *with_names([], *names))
 
 
-def warn_of_kept_ballots(client: Client, login: str, *, outside: Electorate | None = None) -> None:
-    """Name the ballots that a member has in elections for other groups than theirs.
-
-    Those in the set `outside` are left out, since admitting the member may block them.
-    """
-    skipped = outside.name if isinstance(outside, SetElectorate) else None
-    kept = [election for election in kept_ballots(client, login) if election.part_of != skipped]
-    _warn_of_kept(login, [election.name for election in kept])
+def warn_of_kept_ballots(login: str, kept: Iterable[Vote]) -> None:
+    """Name the ballots that a member has in elections for other groups than theirs."""
+    _warn_of_kept(login, [vote.name for vote in kept])
 
 
 def print_other_ballots(login: str, others: OtherBallots) -> None:

@@ -26,7 +26,8 @@ from quorate_counting.registry import PLURALITY
 from quorate_counting.result import QuorumCheck
 from quorate_counting.rules import Headcount
 from quorate_counting.shares import WeightUnit
-from quorate_proto.v1.election_pb2 import Corrections, Election, Turnout
+from quorate_office.votes.vote import Vote
+from quorate_proto.v1.election_pb2 import Corrections, Election, Paper, Turnout
 from quorate_record.anonymity import fewest_to_open
 from quorate_record.formats.definition import Definition as SealedDefinition
 from quorate_record.formats.definition import format_fingerprint
@@ -352,7 +353,7 @@ def _format_weight(weight: int, unit: str) -> str:
     return WeightUnit(unit).format(weight) if unit else f"{weight:,}"
 
 
-def voting_period(election: Election) -> str:
+def voting_period(election: Election, *, with_voters: bool = True) -> str:
     """Describe the voting period and, if known, the number of eligible voters."""
     ends = format_time(election.end_time.ToDatetime(UTC))
     if election.state == ElectionState.ANNOUNCED:
@@ -361,7 +362,7 @@ def voting_period(election: Election) -> str:
         period = f"open until {ends}"
     else:
         period = f"closed since {ends}{_paper_suffix(election)}"
-    if election.HasField("turnout"):
+    if with_voters and election.HasField("turnout"):
         period += f"; {election.turnout.eligible:,} may vote"
     return period
 
@@ -382,30 +383,38 @@ def end_of(election: Election) -> datetime:
 
 def summary_json(election: Election) -> dict[str, object]:
     """Return the JSON data that lists of elections show."""
-    document: dict[str, object] = {
-        "name": election.name,
-        "state": state_of(election),
-        "end_time": format_iso(end_of(election)),
-        "creator": election.creator,
-        "groups": list(election.groups),
-        "choices": list(election.choices),
-        "annulled_because": election.annulled_because,
-        "expire_time": _optional_time(election, "expire_time"),
-        "delete_time": _optional_time(election, "delete_time"),
-    }
-    if election.HasField("paper"):
-        document["paper"] = _paper_json(election)
-    if election.held:
-        document["held"] = True
+    document = vote_json(Vote.of_election(election))
+    document["creator"] = election.creator
+    document["choices"] = list(election.choices)
+    document["expire_time"] = _optional_time(election, "expire_time")
     if election.close_when_all_voted:
         document["all_voted"] = election.all_voted
-    if election.part_of not in {"", election.name}:
+    if election.part_of:
         document["part_of"] = election.part_of
     return document
 
 
-def _paper_json(election: Election) -> dict[str, object]:
-    paper = election.paper
+def vote_json(vote: Vote) -> dict[str, object]:
+    """Return those of `summary_json` that a whole set has too. The others are empty."""
+    document: dict[str, object] = {
+        "name": vote.name,
+        "state": vote.state.name.lower(),
+        "end_time": format_iso(vote.ends) if vote.parts else None,
+        "creator": "",
+        "groups": list(vote.groups),
+        "choices": [],
+        "annulled_because": vote.annulled_because,
+        "expire_time": None,
+        "delete_time": _optional_time(vote.leading, "delete_time") if vote.is_deleted else None,
+    }
+    if vote.has_paper:
+        document["paper"] = _paper_json(vote.paper)
+    if vote.held:
+        document["held"] = True
+    return document
+
+
+def _paper_json(paper: Paper) -> dict[str, object]:
     return {
         "awaited": paper.awaited,
         "ballots": paper.ballots,

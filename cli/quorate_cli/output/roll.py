@@ -297,7 +297,7 @@ def group_change_warning(election: str) -> str:
 
 def latecomers_warning(late: Latecomers) -> str:
     """Warn that new members cannot vote in an election that is under way."""
-    if late.election.electorate:
+    if late.election.has_electorate:
         login = late.logins[0] if len(late.logins) == 1 else "NAME"
         arguments = with_names([], late.election.name, login)
         admit = command_line("quorate", "election", "admit", *arguments)

@@ -3,12 +3,14 @@
 The page needs no scripts or network, and its template escapes everything.
 """
 
+from collections.abc import Mapping
 from functools import cache
 from gettext import NullTranslations
+from types import MappingProxyType
 
 import jinja2
 
-from quorate_counting.publishing.certificate import Certificate
+from quorate_counting.publishing.certificate import AnnulledPart, Certificate
 from quorate_counting.publishing.corrections import describe_remarks
 from quorate_counting.publishing.data_export import write_csv, write_json
 from quorate_counting.publishing.markup import FILTERS
@@ -28,12 +30,24 @@ TEMPLATES = jinja2.PackageLoader("quorate_counting.publishing")
 """The macros and styles of results, which the voting site shares."""
 
 
-def write_page(publication: Publication) -> bytes:
-    """Return the page in UTF-8."""
+def write_page(
+    *publications: Publication,
+    set_title: str = "",
+    annulled: Mapping[str, str] = MappingProxyType({}),
+) -> bytes:
+    """Return the page of one result in UTF-8, or with `set_title` that of a set's parts.
+
+    `annulled` has the reason for each annulled part, by its title.
+    """
+    gettext = NullTranslations().gettext  # English, with people's numbers
+    results = [(part, sections(part, gettext), describe_remarks(part)) for part in publications]
     return _render(
-        it=publication,
-        questions=sections(publication, NullTranslations().gettext),  # English, people's numbers
-        remarks=describe_remarks(publication),
+        it={"title": set_title or publications[0].title},
+        is_set=bool(set_title),
+        results=results,
+        annulled=[
+            (title, AnnulledPart(title, why).describe(gettext)) for title, why in annulled.items()
+        ],
         certificate=None,
         language="en",
     )

@@ -23,7 +23,6 @@ from quorate_common.migration_choice import only_reading
 from quorate_counting.definition import ELECTION_CODES
 from quorate_office import sharing
 from quorate_office.checks.store_losses import describe_losses
-from quorate_office.election_sets import describe_interrupted, interrupted_sets
 from quorate_office.mail.ledger import QUEUE_FOLDER
 from quorate_office.mail.locking import sender_lock
 from quorate_office.roll import intents
@@ -40,12 +39,14 @@ from quorate_office.roll.electorates.upkeep import (
     spent_electorates,
 )
 from quorate_office.roll.members import RollRefused
-from quorate_office.sealed.election_files import unannounced_files
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.store import salvage
 from quorate_office.store.database import STORE_FILE, Store
 from quorate_office.store.replication import errors
 from quorate_office.store.set_aside import find_set_aside
+from quorate_office.votes.draft_files import unannounced_files
+from quorate_office.votes.lookup import interrupted_sets
+from quorate_office.votes.steps import describe_interrupted
 from quorate_proto.v1.roll_pb2 import Voter
 
 _FIND_COMMON_MEMBER = """SELECT 1 FROM {} AS listed JOIN members USING (login, list, number)
@@ -330,12 +331,12 @@ def _check_unannounced(
 
 def _check_interrupted_sets(report: FolderReport, client: Client, folder: Path) -> set[bytes]:
     """Report the sets that lack parts, and return their electorates. No repair drops those."""
-    drafts = [written.name for written in unannounced_files(folder, ()).values() if written.is_set]
+    drafts = [written.name for written in unannounced_files(folder, ()).values()]
     electorate_ids = set[bytes]()
     elections = client.list_elections(past_decisions=False)
-    for election_set in interrupted_sets(client, elections, drafts):
-        report.problems.append(describe_interrupted(election_set))
-        electorate_ids.update(part.electorate_id for part in election_set.terms.parts)
+    for vote in interrupted_sets(client, elections, drafts):
+        report.problems.append(describe_interrupted(vote))
+        electorate_ids.update(vote.electorate_ids)
     return electorate_ids
 
 

@@ -13,7 +13,6 @@ from quorate_common.sample_members import GROUP, is_practice
 from quorate_counting.definition import Definition
 from quorate_counting.pitfalls import find_pitfalls
 from quorate_counting.rounds import says_runoff
-from quorate_office.letters.mailing import under_way
 from quorate_office.mail.packing import room_to_gain
 from quorate_office.mail.queue import MailQueue
 from quorate_office.nominations.checks import draft_warnings
@@ -27,6 +26,7 @@ from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.sealed.setups import named_members
 from quorate_office.store.locks import is_shared
 from quorate_office.terms import LACKS_WEIGHTING, lacks_weighting
+from quorate_office.votes.lookup import read_details, under_way
 from quorate_proto.signing.electorate import MAX_ENTRIES
 from quorate_record.anonymity import ordinary_weights_warning
 from quorate_record.formats import definition as sealed
@@ -195,13 +195,11 @@ def _expected_mails(voters: int, definition: Definition, *, is_sealed: bool) -> 
 def _outstanding_mails(client: Client, directory: Directory, queue: MailQueue) -> Iterator[int]:
     """Yield how many deliveries each election under way has still to store."""
     for election in under_way(client):
-        if election.meeting or election.creator or is_practice(election.groups):
+        if election.meeting or election.leading.creator or is_practice(election.groups):
             continue
-        election_set = client.find_set(election.name) if election.part_of else None
-        name = election_set.parts[0].name if election_set else election.name  # all have its rules
-        definition = client.get_election_details(name, as_officer=True).definition
-        voters = directory.counts(tuple(election.groups)).total
-        expected = _expected_mails(voters, definition, is_sealed=bool(election.sealed))
+        definition = read_details(client, election, election.leading).definition
+        voters = directory.counts(election.groups).total
+        expected = _expected_mails(voters, definition, is_sealed=election.is_sealed)
         stored = sum(batch.counts.total() for batch in queue.batches(election.name))
         yield max(expected - stored, 0)
 

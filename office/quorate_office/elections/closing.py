@@ -6,22 +6,20 @@ is an objection, the desk does not close the vote, and a command asks or needs -
 """
 
 from collections.abc import Collection, Sequence
-from contextlib import suppress
 from datetime import datetime, timedelta
 from typing import NamedTuple
 
 from quorate_client import (
     Client,
     ElectionDetails,
-    ElectionSet,
     ElectionState,
     MeetingVote,
-    NotFound,
     SealedStage,
     VoteState,
 )
 from quorate_common.messages import Message
-from quorate_office.election_sets import about_part, find_whole
+from quorate_office.votes.steps import about_part
+from quorate_office.votes.vote import Vote
 from quorate_proto.v1.election_pb2 import Election
 from quorate_record.anonymity import ONLINE_CODES, ballots_needed
 from quorate_record.formats.meeting_vote import MIN_BALLOTS
@@ -49,27 +47,15 @@ class Doubt(NamedTuple):
         return any(message.code not in _ABOUT_TURNOUT for message in self.messages)
 
 
-def doubt_about_closing(client: Client, vote: str) -> Doubt | None:
-    """Return an objection to closing a vote now, or else the warnings about it."""
-    if election_set := find_whole(client, vote):
-        return _doubt_about_parts(client, election_set)
+def doubt_about_closing(client: Client, vote: Vote) -> Doubt | None:
+    """Return an objection to closing a vote now, or else the warnings. Look it up as an officer."""
     if objection := objection_to_closing(client, vote):
         return Doubt([objection], is_objection=True)
-    with suppress(NotFound):  # closing it reports that
-        election = client.get_election(vote, as_officer=True)
-        warnings = closing_warnings(election) or _too_few_ballots(client, election)
-        warnings += _missing_ballots(client, election)
-        if warnings:
-            return Doubt(warnings, is_objection=False)
-    return None
-
-
-def _doubt_about_parts(client: Client, election_set: ElectionSet) -> Doubt | None:
-    """Return the warnings of a set's parts, each after the part's name."""
     warnings = list[Message]()
-    for part in election_set.standing:
-        if doubt := doubt_about_closing(client, part.name):
-            warnings += [about_part(part.name, warning) for warning in doubt.messages]
+    for part in vote.running:
+        own = closing_warnings(part) or _too_few_ballots(client, part)
+        for warning in own + _missing_ballots(client, part):
+            warnings.append(warning if part.name == vote.name else about_part(part.name, warning))
     return Doubt(warnings, is_objection=False) if warnings else None
 
 
@@ -104,12 +90,9 @@ def _awaits_post(election: Election) -> bool:
     return election.HasField("paper") and not election.meeting
 
 
-def objection_to_closing(client: Client, election: str) -> Message | None:
+def objection_to_closing(client: Client, closing: Vote) -> Message | None:
     """Return why a meeting's open vote should not close yet. Other elections have no objection."""
-    vote = None
-    with suppress(NotFound):  # closing it reports that
-        if meeting := client.get_election(election).meeting:
-            vote = client.get_meeting(meeting).vote(election)
+    vote = client.get_meeting(closing.meeting).vote(closing.name) if closing.meeting else None
     if vote is None or vote.state != VoteState.OPEN:
         return None
     if vote.ballots + vote.paper_marks == 0:

@@ -5,13 +5,13 @@ repeat. They raise LocalError if nothing can be done, and NotFound for an unknow
 member. The caller offers the mail that should follow: an invitation, or the news of a change.
 """
 
+from collections.abc import Iterable
 from typing import NamedTuple
 
 from quorate_client import (
     ActionOutcome,
     ActionResult,
     Client,
-    ElectionState,
     LocalError,
     NotFound,
     PutRollBatchOutcome,
@@ -21,20 +21,21 @@ from quorate_client import (
 from quorate_client.errors import local_error
 from quorate_common.messages import Message
 from quorate_counting.display import quoted
-from quorate_office.election_sets import election_or_set, find_undivided, find_whole, for_each_part
 from quorate_office.roll import intents, members
-from quorate_office.roll.cards import unended_meetings
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.electorates.announced import Electorate, Replaced, open_electorates
-from quorate_office.roll.electorates.sets import SetElectorate, find_electorate, whole_electorate
+from quorate_office.roll.electorates.sets import SetElectorate, electorate_of
 from quorate_office.roll.electorates.upkeep import Renewal, Renewals, replacing_codes
 from quorate_office.roll.electorates.writing import no_more_latecomers, refusal, voting_is_over
 from quorate_office.roll.matching import leaves_address
 from quorate_office.roll.plan import DEFAULT_GROUP
 from quorate_office.roll.shares.reading import MAX_WEIGHT
+from quorate_office.votes.steps import for_each_part, require_whole
+from quorate_office.votes.vote import Vote, VoteKind
 from quorate_proto.signing.confusables import name_key, tidy
 from quorate_proto.signing.electorate import MAX_NOTICE_BYTES, OWN_KEYS
+from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.roll_pb2 import Voter
 
 _DONE = ActionResult(ActionOutcome.DONE)
@@ -82,12 +83,12 @@ class NewCode(NamedTuple):
         return self.others.error or LocalError(self.here.problem)
 
 
-def require_electorate(client: Client, codes: CodeList, name: str) -> Electorate:
+def require_electorate(client: Client, codes: CodeList, vote: Vote) -> Electorate:
     """Return the electorate of an election, a set or a meeting. Raises LocalError without one."""
-    if electorate := find_electorate(client, codes, name):
+    if electorate := electorate_of(client, codes, vote):
         return electorate
-    is_meeting = any(meeting.name == name for meeting in unended_meetings(client))
-    if not is_meeting and election_or_set(client, name).HasField("delete_time"):
+    name = vote.name
+    if vote.is_deleted:
         text = f"{name}: the ballots and the list of voters of this election are deleted"
         raise local_error(text, code="electorate-deleted")
     raise local_error(
@@ -127,7 +128,7 @@ def find_login(electorate: Electorate, text: str) -> str:
 
 
 def admit(
-    client: Client, codes: CodeList, election: str, name: str, *, new: NewMember | None = None
+    client: Client, codes: CodeList, vote: Vote, name: str, *, new: NewMember | None = None
 ) -> Admitted:
     """Let a forgotten member vote. Raises MemberError for a wrong value in `new`.
 
@@ -135,16 +136,16 @@ def admit(
     first, which happens only if the election can take them. In a set they get all ballots of their
     group, whichever part is named.
     """
-    electorate = whole_electorate(require_electorate(client, codes, election))
+    electorate = require_electorate(client, codes, vote.with_siblings)
     if new is None:
         member = members.get_member(client, codes, name)
     else:
-        member = _add_member(electorate, name, new)
+        member = _add_member(vote, electorate, name, new)
     added = electorate.admit([member.login_id])
     return Admitted(member, is_new=bool(added))
 
 
-def _add_member(electorate: Electorate, name: str, new: NewMember) -> Member:
+def _add_member(vote: Vote, electorate: Electorate, name: str, new: NewMember) -> Member:
     """Put somebody on the member list, after checking that the election can take them."""
     client = electorate.client
     codes = electorate.codes
@@ -167,19 +168,20 @@ def _add_member(electorate: Electorate, name: str, new: NewMember) -> Member:
     if 0 < new.weight <= MAX_WEIGHT:  # `add_member` refuses any other
         electorate.check_admission(Voter(name=name, group=new.group, weight=new.weight, number=1))
     if not electorate.is_meeting:
-        election = election_or_set(client, electorate.name)
-        if election.state not in {ElectionState.ANNOUNCED, ElectionState.OPEN}:
+        whole = vote.with_siblings
+        if not whole.is_running:
             raise voting_is_over()
-        is_full = election.corrections.added >= election.corrections.may_add
-        if is_full and not election.part_of:  # a set has checked each of its parts
-            raise no_more_latecomers()
+        for part in whole.standing:
+            is_theirs = part.named_voters or new.group in part.groups
+            if is_theirs and part.corrections.added >= part.corrections.may_add:
+                raise no_more_latecomers()
     return members.add_member(client, codes, name, **new._asdict())
 
 
 def replace_code(  # noqa: PLR0913 - the officer's choices
     client: Client,
     codes: CodeList,
-    election: str,
+    vote: Vote,
     login: str,
     *,
     email: str | None = None,
@@ -193,7 +195,7 @@ def replace_code(  # noqa: PLR0913 - the officer's choices
 
     In a set, the new code is for all parts in which they have no ballot. `others` names the rest.
     """
-    electorate = whole_electorate(require_electorate(client, codes, election))
+    electorate = require_electorate(client, codes, vote.with_siblings)
     with intents.changing(client, codes):
         entry = electorate.entry(login)
         running = open_electorates(client, codes)
@@ -254,24 +256,26 @@ def _join_renewals(electorate: SetElectorate, default: Renewal, renewals: Renewa
     return leading._replace(name=electorate.name)
 
 
-def is_marked(client: Client, electorate: Electorate, election: str, login: str) -> bool:
-    """Return whether a member is marked for paper in an election, or in a meeting's vote."""
-    if isinstance(electorate, SetElectorate):
-        return any(is_marked(client, part, part.name, login) for part in electorate.parts)
-    if not client.get_election(election, as_officer=True).paper.marks:
-        return False
-    numbers = {entry.number for entry in electorate.entries([login])}
-    return any(mark.member in numbers for mark in client.list_paper_marks(election))
+def is_marked(client: Client, parts: Iterable[Election], login: str) -> bool:
+    """Return whether a member is marked for paper in any of these elections."""
+    for part in parts:
+        if part.paper.marks:
+            numbers = {
+                entry.number for entry in client.list_entries(part.electorate, names=[login])
+            }
+            if any(mark.member in numbers for mark in client.list_paper_marks(part.name)):
+                return True
+    return False
 
 
-def record_dispute(client: Client, codes: CodeList, election: str, login: str) -> ActionResult:
+def record_dispute(client: Client, codes: CodeList, vote: Vote, login: str) -> ActionResult:
     """Record that a member disowns their ballot. The outcome is HAS_NOT_CAST if there is none."""
-    result = require_electorate(client, codes, election).dispute(login, election)
+    result = require_electorate(client, codes, vote).dispute(login, vote.name)
     return _DONE if result.outcome == ActionOutcome.ALREADY_DISPUTED else result
 
 
 def post_notice(
-    client: Client, election: str, text: str, *, action_id: bytes | None = None
+    client: Client, vote: Vote, text: str, *, action_id: bytes | None = None
 ) -> ActionResult:
     """Put a notice on the ballot for good, unless it is the latest one. Raises UsageError."""
     text = " ".join(text.split())
@@ -279,27 +283,24 @@ def post_notice(
     if not 0 < size <= MAX_NOTICE_BYTES:
         problem = f"the notice has {size} bytes, and 1 to {MAX_NOTICE_BYTES} are allowed"
         raise UsageError(Message(problem, code="notice-invalid", size=size, most=MAX_NOTICE_BYTES))
-    if election_set := find_whole(client, election):
-        return for_each_part(
-            election_set.standing or election_set.parts,
-            lambda part, own_id: post_notice(client, part, text, action_id=own_id),
-            action_id,
-        )
-    listed = client.get_election(election)
-    if listed.sealed and not listed.electorate:
+    if vote.is_sealed and not vote.has_electorate:
         raise local_error(
-            f'{election}: a secret ballot takes notices only if it has codes = "election" or '
+            f'{vote.name}: a secret ballot takes notices only if it has codes = "election" or '
             '"lasting"; write to the members instead',
             code="notice-needs-electorate",
         )
-    notices = listed.corrections.notices
-    if notices and notices[-1].text == text:
-        return _DONE
-    return client.post_notice(election, text, act_id=action_id)
+
+    def post(part: Election, own_id: bytes | None) -> ActionResult:
+        notices = part.corrections.notices
+        if notices and notices[-1].text == text:
+            return _DONE
+        return client.post_notice(part.name, text, act_id=own_id)
+
+    return for_each_part(vote, vote.standing, post, action_id)
 
 
 def add_remark(
-    client: Client, election: str, text: str, *, action_id: bytes | None = None
+    client: Client, vote: Vote, text: str, *, action_id: bytes | None = None
 ) -> ActionResult:
     """Add a remark to a result for good, unless it is the latest one. Raises UsageError."""
     text = " ".join(text.split())
@@ -307,24 +308,24 @@ def add_remark(
     if not 0 < size <= MAX_NOTICE_BYTES:
         problem = f"the remark has {size} bytes, and 1 to {MAX_NOTICE_BYTES} are allowed"
         raise UsageError(Message(problem, code="remark-invalid", size=size, most=MAX_NOTICE_BYTES))
-    if election_set := find_whole(client, election):
-        return for_each_part(
-            election_set.standing or election_set.parts,
-            lambda part, own_id: add_remark(client, part, text, action_id=own_id),
-            action_id,
-        )
-    listed = client.get_election(election)
-    remarks = listed.corrections.remarks
-    if remarks and remarks[-1].text == text and not listed.annulled_because:
-        return _DONE
-    return client.add_remark(election, text, action_id=action_id)
+
+    def add(part: Election, own_id: bytes | None) -> ActionResult:
+        remarks = part.corrections.remarks
+        if remarks and remarks[-1].text == text and not part.annulled_because:
+            return _DONE
+        return client.add_remark(part.name, text, action_id=own_id)
+
+    return for_each_part(vote, vote.standing, add, action_id)
 
 
-def disclose(client: Client, name: str, *, action_id: bytes | None = None) -> ActionResult:
+def disclose(client: Client, vote: Vote, *, action_id: bytes | None = None) -> ActionResult:
     """Make an election, a set, or a meeting with its votes public for good."""
-    if election_set := find_undivided(client, name):
-        hidden = [part for part in election_set.parts if part.members_only]
-        return for_each_part(
-            hidden, lambda part, own_id: client.disclose(part, act_id=own_id), action_id
-        )
-    return client.disclose(name, act_id=action_id)
+    require_whole(vote)
+    if vote.kind == VoteKind.MEETING:
+        return client.disclose(vote.name, act_id=action_id)
+
+    def disclose_part(part: Election, own_id: bytes | None) -> ActionResult:
+        return client.disclose(part.name, act_id=own_id)
+
+    hidden = [part for part in vote.parts if part.members_only]
+    return for_each_part(vote, hidden, disclose_part, action_id)

@@ -2,22 +2,24 @@
 
 from collections.abc import Iterable, Iterator
 from datetime import UTC, datetime, timedelta
+from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
-from quorate_client import ActionOutcome, ActionResult, Client, ElectionState, Meeting
+from quorate_client import ActionOutcome, ActionResult, Client, Meeting
 from quorate_common.messages import Message
 from quorate_counting.questions import attachments_of
-from quorate_office.election_sets import find_undivided, for_each_part, require_announced
 from quorate_office.election_toml.details import delete_attachments
 from quorate_office.nominations.records import SourceKind, find_call, forget_call
 from quorate_office.refusal import Refused, describe_awaited_paper
 from quorate_office.roll.credentials import codes_in
 from quorate_office.roll.electorates.upkeep import delete_spent_secrets
 from quorate_office.store.database import expect_change
+from quorate_office.votes.lookup import read_details
+from quorate_office.votes.steps import for_each_part, require_announced, require_whole
+from quorate_office.votes.vote import Vote
 from quorate_proto.v1.election_pb2 import Election
 
-_RUNNING = {ElectionState.ANNOUNCED, ElectionState.OPEN}
 _PAGE_SIZE = 1000
 
 
@@ -27,18 +29,18 @@ class Deletion(NamedTuple):
     `takes_attendance` says that its meeting's lists of attendance and proxies are deleted too.
     """
 
-    election: Election
+    vote: Vote
     takes_attendance: bool
 
     def remains(self) -> Iterator[str]:
         """Yield a phrase for each kind of data that the deletion leaves."""
-        election = self.election
-        if not election.annulled_because:
+        vote = self.vote
+        if not vote.is_annulled:
             yield "the result and the turnout"
         yield "the questions, and the audit log"
-        if election.sealed:
+        if vote.is_sealed:
             yield "every copy of the published record; an audit now needs one of those"
-        if election.meeting and election.sealed:
+        if vote.meeting and vote.is_sealed:
             yield (
                 "the roll numbers of those who could vote, which are part of the vote's definition"
             )
@@ -46,60 +48,51 @@ class Deletion(NamedTuple):
         yield "the list of reminders that you have sent, which went to those who had not voted yet"
 
 
-def plan_deletion(client: Client, name: str) -> Deletion:
+def plan_deletion(client: Client, vote: Vote) -> Deletion:
     """Return what `delete` would do. Raises Refused while the election is running."""
-    election_set = find_undivided(client, name)
-    election = client.get_election(name) if election_set is None else election_set.as_election()
-    if election.paper.awaited:
-        raise Refused("AWAITS_PAPER", describe_awaited_paper(election))
-    if election.state in _RUNNING:
-        ends = election.end_time.ToDatetime(UTC)
-        problem = f"it is not finished: voting ends {ends:%Y-%m-%dT%H:%M:%SZ}"
+    _require_ended(vote)
+    meeting = client.get_meeting(vote.meeting) if vote.meeting else None
+    return Deletion(vote, meeting is not None and takes_attendance(meeting, vote.name))
+
+
+def _require_ended(vote: Vote) -> None:
+    require_whole(vote)
+    require_announced(vote)
+    if vote.paper.awaited:
+        raise Refused("AWAITS_PAPER", describe_awaited_paper(vote.paper))
+    if vote.is_running:
+        problem = f"it is not finished: voting ends {vote.ends:%Y-%m-%dT%H:%M:%SZ}"
         raise Refused("ELECTION_OPEN", Message(problem, code="not-finished"))
-    meeting = client.get_meeting(election.meeting) if election.meeting else None
-    return Deletion(election, meeting is not None and takes_attendance(meeting, name))
 
 
 def delete(
-    client: Client, folder: Path, name: str, *, action_id: bytes | None = None
-) -> tuple[ActionResult, bool]:
-    """Delete a finished election's ballots, and its attachments and codes in `folder`.
+    client: Client, folder: Path, vote: Vote, *, action_id: bytes | None = None
+) -> ActionResult:
+    """Delete a finished vote's ballots, and its attachments and codes in `folder`.
 
-    Also returns whether the ballots were deleted before. Raises Refused while it is running.
+    Raises Refused while it is running.
     """
     expect_change(folder)
-    election_set = find_undivided(client, name)
-    if election_set is None:
-        return _delete(client, folder, name, action_id)
-    require_announced(election_set)
-    remaining = [part for part in election_set.parts if not part.HasField("delete_time")]
-    if not all(part.HasField("finish_time") for part in remaining):
-        plan_deletion(client, name)  # raises with the reason if it is running
-        return ActionResult(ActionOutcome.ELECTION_OPEN), False
-    result = for_each_part(
-        election_set.parts, lambda part, own_id: _delete(client, folder, part, own_id)[0], action_id
-    )
-    return result, not remaining
+    _require_ended(vote)
+    # An unfinished part comes first, so the nodes refuse before any ballot is deleted.
+    parts = sorted(vote.parts, key=lambda part: part.HasField("finish_time"))
+    return for_each_part(vote, parts, partial(_delete, client, folder, vote), action_id)
 
 
 def _delete(
-    client: Client, folder: Path, name: str, action_id: bytes | None
-) -> tuple[ActionResult, bool]:
-    result = client.delete_election(name, act_id=action_id)
-    if result.outcome == ActionOutcome.ELECTION_OPEN:  # it is running, or being counted
-        plan_deletion(client, name)  # raises with the reason if it is running
-    was_deleted = result.outcome == ActionOutcome.ELECTION_DELETED
-    if result.outcome != ActionOutcome.DONE and not was_deleted:
-        return result, False
-    details = client.get_election_details(name)
-    questions = details.definition.questions
+    client: Client, folder: Path, vote: Vote, part: Election, action_id: bytes | None
+) -> ActionResult:
+    result = client.delete_election(part.name, act_id=action_id)
+    if result.outcome not in {ActionOutcome.DONE, ActionOutcome.ELECTION_DELETED}:
+        return result
+    questions = read_details(client, vote, part).definition.questions
     delete_attachments(folder, attachments_of(questions))  # the cluster keeps them
-    if details.election.electorate:
+    if part.electorate:
         delete_spent_secrets(client, codes_in(folder))
-    call = find_call(folder, details.election.part_of or name)
+    call = find_call(folder, vote.name)
     if call and call.source.kind != SourceKind.MEETING:  # the desk's job deletes a meeting's
         forget_call(folder, call.source)
-    return ActionResult(ActionOutcome.DONE), was_deleted
+    return ActionResult(ActionOutcome.DONE)
 
 
 def plan_retention(client: Client, period: timedelta) -> list[Election]:

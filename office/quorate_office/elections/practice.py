@@ -38,17 +38,13 @@ from quorate_office.roll.csv_import import ListOptions, read_member_list
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.plan import Plan, compare
 from quorate_office.sealed import setups
-from quorate_office.sealed.election_files import (
-    announced_names,
-    file_for,
-    load_setup,
-    save_election,
-    unannounced_elections,
-)
+from quorate_office.sealed.election_files import file_for, load_setup, save_election
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.store.database import Store
 from quorate_office.store.documents import Documents
 from quorate_office.store.schema.documents import PRACTICE
+from quorate_office.votes.draft_files import unannounced_files
+from quorate_office.votes.lookup import announced_names, look_up
 from quorate_proto.v1.roll_pb2 import Voter
 from quorate_record.formats.definition import OFFICER
 
@@ -135,7 +131,7 @@ def _numbered_names(stem: str, separator: str) -> Iterator[str]:
 def _secret_drafts(folder: Path, announced: Collection[str]) -> list[SetupFolder]:
     """Return the setups of the secret ballots for sample members, but not the `announced`."""
     drafts = list[SetupFolder]()
-    for file, _ in unannounced_elections(folder, announced):
+    for file in unannounced_files(folder, announced):
         setup, written = load_setup(folder, file)
         if is_practice(written.definition.groups):
             drafts.append(setup)
@@ -195,7 +191,9 @@ def end(client: Client, folder: Path) -> None:
         if is_practice(election.groups) and election.state != ElectionState.ANNULLED:
             Mailer(folder).forget(election.name)
             with suppress(Refused):  # a confirmed result stays
-                ended = manage.annul(client, folder, election.name, "Practice")
+                ended = manage.annul(
+                    client, folder, look_up(client, election.name, removed=True), "Practice"
+                )
                 _check_action(ended.act.outcome)
     for setup in _secret_drafts(folder, ()):  # the files of those that were announced
         with setup.locked():

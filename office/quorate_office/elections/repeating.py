@@ -4,7 +4,6 @@ The repeat is a draft like any other, so it is opened with the usual checks, and
 gets a new key. Its name and dates follow from the first election, so every step is safe to repeat.
 """
 
-from contextlib import suppress
 from dataclasses import replace
 from itertools import count
 from pathlib import Path
@@ -14,10 +13,7 @@ from quorate_client import (
     ActionOutcome,
     Client,
     ElectionDetails,
-    ElectionSet,
-    ElectionState,
     LocalError,
-    NotFound,
     SealedElection,
     SealedStage,
     WrittenElection,
@@ -27,7 +23,6 @@ from quorate_common.files.parsing import parse_toml
 from quorate_counting.decision import with_candidates
 from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
-from quorate_office.election_sets import election_or_set, find_set
 from quorate_office.election_toml import format_election_file
 from quorate_office.elections import drafting, manage
 from quorate_office.elections.runoff import inherited_terms
@@ -43,12 +38,12 @@ from quorate_office.sealed.election_files import file_for, load_setup
 from quorate_office.sealed.restored import REASON
 from quorate_office.sealed.set_definitions import read_definitions
 from quorate_office.terms import inherit
+from quorate_office.votes.lookup import look_up_or_none, read_details, read_sealed
+from quorate_office.votes.vote import Vote
 from quorate_proto.signing.confusables import MAX_NAME_BYTES
 from quorate_proto.signing.encoding import from_json
-from quorate_proto.v1.election_pb2 import Election
 
 DAY_US = 86_400_000_000
-RUNNING = frozenset({ElectionState.OPEN, ElectionState.ANNOUNCED})
 _WITHOUT_BOARD = {SealedStage.ANNOUNCED, SealedStage.READY, SealedStage.OPEN, SealedStage.CLOSED}
 """The stages before the nodes have signed the board, which is the final list of ballots."""
 _SUFFIX_BYTES = 8
@@ -73,10 +68,10 @@ def is_stranded(sealed: SealedElection | None) -> bool:
     return sealed.response.HasField("restored") and sealed.stage in _WITHOUT_BOARD
 
 
-def find_repeat(client: Client, folder: Path, first: Election) -> Repeat | None:
+def find_repeat(client: Client, folder: Path, first: Vote) -> Repeat | None:
     """Return the repeat that `hold_again` has made of an election, drafted or announced."""
     # A sealed repeat's name is translated, and the organisation's language may have changed.
-    languages = LANGUAGES if first.sealed else LANGUAGES[:1]
+    languages = LANGUAGES if first.is_sealed else LANGUAGES[:1]
     for language in languages:
         repeat = _next_repeat(client, folder, first, Wording(language))
         if repeat.is_announced or _is_drafted(client, folder, repeat):
@@ -94,40 +89,37 @@ def _is_drafted(client: Client, folder: Path, repeat: Repeat) -> bool:
     return written.name == repeat.name
 
 
-def hold_again(client: Client, folder: Path, name: str) -> Repeat:
+def hold_again(client: Client, folder: Path, vote: Vote) -> Repeat:
     """Draft an election's repeat, with an invitation that gives the reason, unless there is one.
 
     It has the same ballot, rules and voters, without the candidates who had withdrawn. Raises
     NotFound and LocalError.
     """
-    election_set = find_set(client, name)
-    parts = [part.name for part in election_set.parts] if election_set else []
-    originals = [_read_original(client, part) for part in parts or [name]]
-    details, sealed = originals[0]
-    first = details.election if election_set is None else election_set.as_election()
+    first = vote.with_siblings
     name = first.name
     require_restored(first)
+    originals = [
+        (read_details(client, first, part), read_sealed(client, part)) for part in first.parts
+    ]
+    _, sealed = originals[0]
     was_stranded = any(is_stranded(part) for _, part in originals)
-    if first.meeting or (first.state in RUNNING and not was_stranded):
+    if first.meeting or (first.is_running and not was_stranded):
         problem = f"{name} is still open, or is a meeting's vote; it cannot be held again here"
         raise local_error(problem, code="repeat-not-due", name=name)
     if was_stranded:
-        manage.annul(client, folder, name, REASON)
+        manage.annul(client, folder, first, REASON)
     if existing := find_repeat(client, folder, first):
         return existing
 
-    voters = require_election_voters(client, name) if first.named_voters else ()
+    voters = require_election_voters(client, name) if first.leading.named_voters else ()
     wording = Wording(Organisation.load(folder).language)
     repeat = _next_repeat(client, folder, first, wording)
-    first_title = details.definition.title if election_set is None else election_set.terms.title
-    title = repeat.name if sealed else _shortened(wording.plain("repeat.title", title=first_title))
+    title = repeat.name if sealed else _shortened(wording.plain("repeat.title", title=first.title))
     definitions = [_definition(client, *original) for original in originals]
-    if election_set is None:
-        written = WrittenElection("", replace(definitions[0], title=title), voters=voters)
-    else:
-        written = join_definitions(title, definitions + _removed_parts(folder, election_set))
-    subject = wording.plain("repeat.subject", title=first_title)
-    text = wording.plain("repeat.text", title=first_title)
+    definitions += _removed_parts(folder, first)
+    written = replace(join_definitions(title, definitions), voters=voters)
+    subject = wording.plain("repeat.subject", title=first.title)
+    text = wording.plain("repeat.text", title=first.title)
     with MailQueue.open(folder) as queue:
         queue.set_words(repeat.name, Kind.INVITATION, subject[:MAX_SUBJECT_CHARS], text)
     terms = None if sealed is None else inherited_terms(sealed.definition)
@@ -135,24 +127,13 @@ def hold_again(client: Client, folder: Path, name: str) -> Repeat:
     return repeat
 
 
-def _removed_parts(folder: Path, election_set: ElectionSet) -> list[Definition]:
+def _removed_parts(folder: Path, vote: Vote) -> list[Definition]:
     """Return the plain parts that the cluster lacks, since they were annulled without a ballot."""
-    stored = read_definitions(folder, election_set)
-    if stored is None or election_set.terms.is_sealed:
+    stored = read_definitions(folder, vote.election_set) if vote.election_set else None
+    if stored is None or vote.is_sealed:
         return []
-    present = {part.name for part in election_set.parts}
-    parts = zip(election_set.terms.parts, stored.parts, strict=True)
-    return [
-        Definition.from_json(from_json(written))
-        for part, written in parts
-        if part.name not in present
-    ]
-
-
-def _read_original(client: Client, name: str) -> tuple[ElectionDetails, SealedElection | None]:
-    details = client.get_election_details(name)
-    election_hash = details.election.sealed
-    return details, client.get_sealed_election(name, e=election_hash) if election_hash else None
+    by_name = dict(zip(vote.part_names, stored.parts, strict=True))
+    return [Definition.from_json(from_json(by_name[name])) for name in vote.removed_parts]
 
 
 def _shortened(text: str, room: int = 0) -> str:
@@ -160,25 +141,25 @@ def _shortened(text: str, room: int = 0) -> str:
     return text.encode()[: MAX_NAME_BYTES - room].decode(errors="ignore").rstrip()
 
 
-def _next_repeat(client: Client, folder: Path, first: Election, wording: Wording) -> Repeat:
+def _next_repeat(client: Client, folder: Path, first: Vote, wording: Wording) -> Repeat:
     """Return the repeat under the first name that no election from before the restore has."""
     stem = f"repeat-{first.name}"
-    if first.sealed:  # members read its name as its title
+    if first.is_sealed:  # members read its name as its title
         pattern = wording.plain("repeat.title", title="{}")
         stem = pattern.replace("\N{NO-BREAK SPACE}", " ").format(first.name)  # officers type it
     stem = _shortened(stem, room=_SUFFIX_BYTES)
-    restored_us = first.restore.restore_time.ToMicroseconds()
+    restored_us = require_restored(first).restore_time.ToMicroseconds()
     name = stem
     numbers = count(2)
     while True:
-        namesake = Election()
-        with suppress(NotFound):
-            namesake = election_or_set(client, name)
-        if not namesake.name or namesake.announce_time.ToMicroseconds() > restored_us:
+        namesake = look_up_or_none(client, name)
+        parts = namesake.parts if namesake else ()
+        if all(part.announce_time.ToMicroseconds() > restored_us for part in parts):
             break
         name = f"{stem}-{next(numbers)}"
-    file = file_for(folder, name).name if first.sealed or first.part_of else ""
-    return Repeat(name, is_announced=bool(namesake.name), file=file)
+    has_file = first.is_sealed or len(first.part_names) > 1
+    file = file_for(folder, name).name if has_file else ""
+    return Repeat(name, is_announced=namesake is not None, file=file)
 
 
 def _definition(

@@ -10,21 +10,15 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import NamedTuple
 
-from quorate_client import ActionResult, Client, ElectionState
-from quorate_office.election_sets import (
-    election_or_set,
-    find_undivided,
-    for_each_part,
-    is_part,
-    join_parts,
-    standing_names,
-)
-from quorate_office.elections.repeating import RUNNING, Repeat, find_repeat, is_stranded
+from quorate_client import ActionResult, Client
+from quorate_office.elections.repeating import Repeat, find_repeat, is_stranded
 from quorate_office.mail import Request
-from quorate_office.mail.identity import identity_of
+from quorate_office.mail.audience import require_restored
 from quorate_office.mail.queue import Kind, MailQueue, State
 from quorate_office.sealed.restored import REASON
-from quorate_office.sealed.setups import find_sealed
+from quorate_office.votes.lookup import as_votes, read_sealed
+from quorate_office.votes.steps import for_each_part, require_whole
+from quorate_office.votes.vote import Vote
 from quorate_proto.v1.election_pb2 import Election, Restore
 
 
@@ -38,7 +32,7 @@ class Affected(NamedTuple):
         repeat: the election that takes its place, if there is one.
     """
 
-    election: Election
+    election: Vote
     is_running: bool
     is_void: bool
     is_told: bool
@@ -47,7 +41,7 @@ class Affected(NamedTuple):
     @property
     def restored_to(self) -> datetime:
         """The time after which ballots are lost."""
-        return self.election.restore.data_time.ToDatetime(UTC)
+        return require_restored(self.election).data_time.ToDatetime(UTC)
 
     @property
     def is_annulled_by_restore(self) -> bool:
@@ -57,12 +51,12 @@ class Affected(NamedTuple):
     @property
     def lost_only_paper(self) -> bool:
         """Whether online voting had ended by then, so that only marks and papers can be missing."""
-        is_gone = self.is_void or self.election.state == ElectionState.ANNULLED
-        return not is_gone and self.election.end_time.ToDatetime(UTC) <= self.restored_to
+        is_gone = self.is_void or self.election.is_annulled
+        return not is_gone and self.election.ends <= self.restored_to
 
     def suggest_end(self, now: datetime) -> datetime:
         """Return the end that makes up for the time since the backup, in whole days."""
-        ends = self.election.end_time.ToDatetime(UTC)
+        ends = self.election.ends
         days = (now - self.restored_to).days + 1
         if self.election.held:  # the members need a day at least
             days = max(days, (now - ends).days + 2)
@@ -111,7 +105,7 @@ def settle(client: Client, restored_us: int, *, action_id: bytes | None = None) 
     return client.submit_action("restore-done", {"restored": restored_us}, act_id=action_id)
 
 
-def affected_by(client: Client, restores: Sequence[Restore]) -> list[Election]:
+def affected_by(client: Client, restores: Sequence[Restore]) -> list[Vote]:
     """Return the held elections, and then the others that these restores affect, by their end.
 
     A meeting's vote is listed only while it is held.
@@ -121,55 +115,45 @@ def affected_by(client: Client, restores: Sequence[Restore]) -> list[Election]:
         for election in client.list_elections(past_decisions=False)
         if election.held or (election.restore in restores and not election.meeting)
     ]
-    joined = join_parts(client, elections)
-    return sorted(joined, key=lambda election: (not election.held, election.end_time.seconds))
+    return sorted(as_votes(client, elections), key=lambda vote: (not vote.held, vote.ends_us))
 
 
 def reopen(
-    client: Client, name: str, ends: datetime, *, action_id: bytes | None = None
+    client: Client, vote: Vote, ends: datetime, *, action_id: bytes | None = None
 ) -> Reopened:
-    """Let a held election or set take ballots again. Raises NotFound, and Refused for a part."""
-    election_set = find_undivided(client, name)
-    parts = [client.get_election(name)] if election_set is None else election_set.parts
-    held = [part for part in parts if part.held]
+    """Let a held election or set take ballots again. Raises Refused for a part."""
+    require_whole(vote)
 
-    def reopen_part(part: str, own_id: bytes | None) -> ActionResult:
-        return client.reopen_election(part, end_time=ends, act_id=own_id)
+    def reopen_part(part: Election, own_id: bytes | None) -> ActionResult:
+        return client.reopen_election(part.name, end_time=ends, act_id=own_id)
 
-    if election_set is None:
-        result = reopen_part(name, action_id)
-    else:  # if no part is held, the first gives the answer that one election would
-        result = for_each_part(held or parts[:1], reopen_part, action_id)
+    held = [part for part in vote.parts if part.held]
+    result = for_each_part(vote, held, reopen_part, action_id)
     # Members who were told of the restore before the end need the new end too. A repeated request
     # finds nothing held, and writes to nobody twice.
-    return Reopened(result, Request(name, Kind.RESTORE, again=bool(held)))
+    return Reopened(result, Request(vote.name, Kind.RESTORE, again=vote.held))
 
 
-def describe(client: Client, folder: Path, election: Election) -> Affected:
-    """Return the state of an election that a restore has affected. Raises LocalError."""
-    if is_part(election):  # a set is told of, and held again, as a whole
-        election = election_or_set(client, election.part_of)
-    is_void = _is_void(client, election)
-    is_running = election.state in RUNNING and not is_void
-    is_told = _is_restore_mailed(folder, election)
-    repeat = None if is_running or election.held else find_repeat(client, folder, election)
-    return Affected(election, is_running, is_void, is_told, repeat)
+def describe(client: Client, folder: Path, vote: Vote) -> Affected:
+    """Return the state of a whole vote that a restore has affected. Raises LocalError."""
+    is_void = _is_void(client, vote)
+    is_running = vote.is_running and not is_void
+    is_told = _is_restore_mailed(folder, vote)
+    repeat = None if is_running or vote.held else find_repeat(client, folder, vote)
+    return Affected(vote, is_running, is_void, is_told, repeat)
 
 
-def _is_void(client: Client, election: Election) -> bool:
+def _is_void(client: Client, vote: Vote) -> bool:
     """Return whether this is a secret ballot that is annulled, or can only be annulled."""
-    if not election.sealed:
-        return False
-    if election.state == ElectionState.ANNULLED:
+    if vote.is_sealed and vote.is_annulled:
         return True
-    return any(
-        is_stranded(find_sealed(client, name)) for name in standing_names(client, election.name)
-    )
+    return any(is_stranded(read_sealed(client, part)) for part in vote.standing)
 
 
-def _is_restore_mailed(folder: Path, election: Election) -> bool:
+def _is_restore_mailed(folder: Path, election: Vote) -> bool:
     """Return whether any member has been sent the mail about this very restore."""
-    occasion = f"{identity_of(election)} {election.restore.restore_time.ToMicroseconds()}"
+    restored_us = require_restored(election).restore_time.ToMicroseconds()
+    occasion = f"{election.identity.hex()} {restored_us}"
     with MailQueue.open(folder, create=False) as queue:
         for batch in queue.batches(election.name):
             is_about_restore = batch.kind == Kind.RESTORE and batch.identity == occasion

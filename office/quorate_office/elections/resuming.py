@@ -17,7 +17,8 @@ from quorate_client import Client, SealedStage
 from quorate_client.errors import local_error
 from quorate_office.sealed import key_holder
 from quorate_office.sealed.election_key import ElectionKey, WantedKey, parse_backup
-from quorate_office.sealed.setups import find_sealed
+from quorate_office.sealed.setups import require_sealed
+from quorate_office.votes.lookup import look_up
 from quorate_record.crypto.onion import open_layer
 from quorate_record.crypto.trustee_keys import derive_keys
 from quorate_record.formats import archive, members_copy
@@ -94,14 +95,15 @@ class Reopening:
 
 def find_reopening(client: Client, folder: Path, name: str) -> Reopening | None:
     """Return None if a members' copy needs no key here, or if no key of an officer would help."""
-    election = find_sealed(client, name)
+    vote = look_up(client, name)
+    election = require_sealed(client, vote.leading)
     definition = election.definition
     lacks_votes = election.stage == SealedStage.OPENING
     if not (lacks_votes and definition.key_holder and len(definition.classes) > 1):
         return None
     if definition.meeting:
-        terms = client.get_meeting(client.get_election(name).meeting).terms
+        terms = client.get_meeting(vote.meeting).terms
         wanted = WantedKey.of(definition)._replace(election_id=terms.meeting_id)
         return Reopening(definition, ElectionKey.at(folder, terms.meeting_id), wanted)
-    _, key = key_holder.find_held(client, folder, name)
-    return Reopening(definition, key, key_holder.wanted_key(client, name))
+    _, key = key_holder.find_held(client, folder, vote)
+    return Reopening(definition, key, key_holder.wanted_key(client, vote))

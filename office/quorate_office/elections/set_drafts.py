@@ -16,7 +16,6 @@ from quorate_client.sealed.definition import ClusterFacts, VoterCounts, build_de
 from quorate_common.messages import Message, message_of
 from quorate_counting.definition import MAX_TITLE_BYTES, Definition
 from quorate_counting.display import quoted
-from quorate_office.election_sets import about_part, require_announced
 from quorate_office.elections.capacity import capacity_warnings
 from quorate_office.elections.drafting import draft_or_empty
 from quorate_office.elections.runoff import sealed_terms
@@ -34,6 +33,9 @@ from quorate_office.sealed.set_definitions import read_definitions
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.sealed.signers import receipt_key_warnings
 from quorate_office.terms import require_openable
+from quorate_office.votes.lookup import read_details, read_sealed
+from quorate_office.votes.steps import about_part, require_announced
+from quorate_office.votes.vote import Vote
 from quorate_proto.signing.confusables import MAX_NAME_BYTES
 from quorate_proto.signing.electorate import ID_BYTES
 from quorate_proto.signing.encoding import digest, from_json
@@ -261,24 +263,24 @@ def was_interrupted(codes: CodeList, name: str) -> bool:
     return name in stored_ids(codes).values()
 
 
-def copy_set(client: Client, folder: Path, election_set: ElectionSet) -> WrittenElection:
-    """Return an announced set as an unnamed draft, with its annulled parts too."""
-    require_announced(election_set)
-    terms = None
-    stored = read_definitions(folder, election_set)
-    if stored is not None and not election_set.terms.is_sealed:
+def copy_vote(client: Client, folder: Path, vote: Vote) -> WrittenElection:
+    """Return an announced vote as an unnamed draft, with its annulled parts too."""
+    require_announced(vote)
+    stored = read_definitions(folder, vote.election_set) if vote.election_set else None
+    if stored is not None and not vote.is_sealed:
         # The cluster has dropped any part that was annulled before its first ballot.
         definitions = [Definition.from_json(from_json(part)) for part in stored.parts]
     else:
-        details = [client.get_election_details(part.name) for part in election_set.parts]
-        definitions = [part.definition for part in details]
-    if election_set.terms.is_sealed:
-        terms = sealed_terms(setups.find_sealed(client, election_set.parts[0].name).definition)
-    return replace(join_definitions(election_set.terms.title, definitions), sealed=terms)
+        definitions = [read_details(client, vote, part).definition for part in vote.parts]
+    sealed = read_sealed(client, vote.parts[0])
+    terms = None if sealed is None else sealed_terms(sealed.definition)
+    return replace(join_definitions(vote.title, definitions), sealed=terms)
 
 
 def join_definitions(title: str, parts: Sequence[Definition]) -> WrittenElection:
-    """Return the parts of an announced set as one unnamed draft, to copy it or to repeat it."""
+    """Return the parts of an announced vote as one unnamed draft, to copy it or to repeat it."""
+    if len(parts) == 1:
+        return WrittenElection("", replace(parts[0], title=title))
     questions = [question for part in parts for question in part.questions]
     whole = replace(
         parts[0],

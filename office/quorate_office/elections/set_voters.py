@@ -7,6 +7,7 @@ from quorate_client import Client, NotFound
 from quorate_office.elections.corrections import is_marked, require_electorate
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.electorates.announced import Electorate
+from quorate_office.votes.vote import Vote
 from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.roll_pb2 import Voter
 
@@ -27,26 +28,28 @@ class MemberBallot(NamedTuple):
         return self.state in {"disputed", "paper", "voted"}
 
 
-def member_ballots(client: Client, codes: CodeList, name: str, login: str) -> list[MemberBallot]:
+def member_ballots(client: Client, codes: CodeList, vote: Vote, login: str) -> list[MemberBallot]:
     """Return a member's ballots in the parts of a set that stand. Raises LocalError."""
     group = None  # somebody who has left the member list has no ballot that is wrong
     with suppress(NotFound):
         group = client.get_voter(login).group
     ballots = list[MemberBallot]()
-    for part in require_electorate(client, codes, name).parts:
+    elections = {election.name: election for election in vote.parts}
+    for part in require_electorate(client, codes, vote).parts:
+        election = elections[part.name]
         is_theirs = group is not None and part.rules.allows_group(group)
         entries = list(part.entries([login]))
         if entries or is_theirs:
-            state = _state_of(part, entries[0]) if entries else "missing"
+            state = _state_of(election, part, entries[0]) if entries else "missing"
             is_foreign = group is not None and not is_theirs
-            ballots.append(MemberBallot(client.get_election(part.name), state, is_foreign))
+            ballots.append(MemberBallot(election, state, is_foreign))
     return ballots
 
 
-def _state_of(part: Electorate, entry: Voter) -> BallotState:
+def _state_of(election: Election, part: Electorate, entry: Voter) -> BallotState:
     if part.name in entry.disputed_in:
         return "disputed"
-    if is_marked(part.client, part, part.name, entry.name):
+    if is_marked(part.client, [election], entry.name):
         return "paper"
     if part.is_blocked(entry):
         return "blocked"

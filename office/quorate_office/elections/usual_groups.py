@@ -11,7 +11,7 @@ from itertools import islice
 from quorate_client import Client, ElectionState
 from quorate_common.sample_members import is_practice
 from quorate_counting.rounds import MAX_GAP_US, is_named_after
-from quorate_office.election_sets import election_or_set
+from quorate_office.votes.lookup import as_votes
 from quorate_proto.v1.election_pb2 import Election
 
 _MAX_COMPARED = 10
@@ -41,9 +41,7 @@ def _of_last_election(client: Client) -> list[str]:
     )
     latest = [client.get_election(first.name) for first in islice(first_rounds, _MAX_COMPARED)]
     last = max(latest, key=lambda election: election.announce_time.ToMicroseconds(), default=None)
-    if last is not None and last.part_of:
-        last = election_or_set(client, last.part_of)
-    return [] if last is None else list(last.groups)
+    return [] if last is None else list(as_votes(client, [last])[0].groups)
 
 
 def _follows_another(client: Client, election: Election, elections: Sequence[Election]) -> bool:

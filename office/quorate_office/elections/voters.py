@@ -10,13 +10,13 @@ from dataclasses import dataclass, replace
 from typing import Literal
 
 from quorate_client import Client
-from quorate_office.election_sets import election_or_set
 from quorate_office.elections.corrections import require_electorate
 from quorate_office.mail.participation import marked_for_paper
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.electorates.announced import Electorate
-from quorate_office.roll.electorates.sets import SetElectorate, find_electorate
+from quorate_office.roll.electorates.sets import SetElectorate, electorate_of
+from quorate_office.votes.vote import Vote
 from quorate_proto.signing.electorate import OWN_KEYS
 from quorate_proto.v1.roll_pb2 import Voter
 
@@ -56,19 +56,19 @@ class Person:
         return "voted" if self.has_voted else "waiting"
 
 
-def search_people(client: Client, codes: CodeList, election: str, text: str = "") -> list[Person]:
+def search_people(client: Client, codes: CodeList, vote: Vote, text: str = "") -> list[Person]:
     """Return the voters and the missing members who match `text`, or all of them."""
-    electorate = require_electorate(client, codes, election)
+    electorate = require_electorate(client, codes, vote)
     directory = Directory(client, codes)
     members = directory.search(text).members
     people = _current_members(members) | _former_members(directory, text)
     logins = list(people) if text else None
-    return _join_electorate(electorate, people, members, logins)
+    return _join_electorate(vote, electorate, people, members, logins)
 
 
-def find_person(client: Client, codes: CodeList, election: str, login: str) -> Person | None:
+def find_person(client: Client, codes: CodeList, vote: Vote, login: str) -> Person | None:
     """Return the voter or the missing member who has this login id."""
-    electorate = require_electorate(client, codes, election)
+    electorate = require_electorate(client, codes, vote)
     directory = Directory(client, codes)
     member = directory.get(login)
     members = [member] if member else []
@@ -76,13 +76,13 @@ def find_person(client: Client, codes: CodeList, election: str, login: str) -> P
     former_members = _former_members(directory, "")
     if login in former_members:
         people[login] = former_members[login]
-    matches = _join_electorate(electorate, people, members, [login])
+    matches = _join_electorate(vote, electorate, people, members, [login])
     return matches[0] if matches else None
 
 
-def missing_members(client: Client, codes: CodeList, election: str) -> list[Member]:
+def missing_members(client: Client, codes: CodeList, vote: Vote) -> list[Member]:
     """Return the members of an election's groups who are not in its electorate."""
-    electorate = find_electorate(client, codes, election)
+    electorate = electorate_of(client, codes, vote)
     return electorate.missing() if electorate else []
 
 
@@ -101,6 +101,7 @@ def _former_members(directory: Directory, text: str) -> dict[str, Person]:
 
 
 def _join_electorate(
+    vote: Vote,
     electorate: Electorate,
     people: dict[str, Person],
     members: Sequence[Member],
@@ -119,7 +120,9 @@ def _join_electorate(
         in_groups = set[str]()
     voted_online = electorate.voted()
     ballots_left = electorate.ballots_left() if isinstance(electorate, SetElectorate) else None
-    marked = _marked_for_paper(electorate)
+    marked = (
+        frozenset[str]() if vote.meeting else marked_for_paper(electorate.client, vote.standing)
+    )
     # A member of a set can have some ballots, and lack those of their present group.
     is_set = len(electorate.parts) > 1
     lacks_ballot = {member.login_id for member in electorate.missing()} if is_set else set[str]()
@@ -140,11 +143,3 @@ def _join_electorate(
             )
         )
     return joined
-
-
-def _marked_for_paper(electorate: Electorate) -> frozenset[str]:
-    """Return the login ids of those who are marked for a paper ballot."""
-    client = electorate.client
-    if electorate.is_meeting:
-        return frozenset()
-    return marked_for_paper(client, election_or_set(client, electorate.name))

@@ -19,26 +19,26 @@ from collections.abc import Callable, Iterator
 from contextlib import suppress
 from pathlib import Path
 
-from quorate_client import Client, LocalError, MeetingState, NotFound, SealedStage
+from quorate_client import Client, LocalError, MeetingState, NotFound
 from quorate_office import sharing
 from quorate_office.jobs.runner import Job, Runner
 from quorate_office.meetings.secret import uncounted_votes
 from quorate_office.roll.credentials import codes_in
 from quorate_office.roll.electorates.upkeep import delete_spent_secrets
-from quorate_office.sealed.election_files import FILE_SUFFIX
 from quorate_office.sealed.election_key import ElectionKey, stored_ids
 from quorate_office.sealed.kept_passphrases import kept_ids
-from quorate_office.sealed.key_holder import is_key_spent
+from quorate_office.sealed.key_holder import is_key_spent, wanted_key
 from quorate_office.sealed.key_records import abandoned_ids
 from quorate_office.sealed.passphrase import forget_passphrases, has_passphrases
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.store.database import Store
+from quorate_office.votes.draft_files import FILE_SUFFIX
+from quorate_office.votes.lookup import as_votes
 
 LOOK_EVERY_S = 5
 SECRETS_EVERY_S = 600
 _PAGE_SIZE = 1000
 _IN_SERVICE = {sharing.State.LOCAL, sharing.State.CURRENT}
-_OVER = {SealedStage.FINAL, SealedStage.ANNULLED}
 
 
 def schedule(runner: Runner, folder: Path, connect: Callable[[], Client]) -> Job:
@@ -88,24 +88,13 @@ class KeySweeper:
 
     def _elections(self, client: Client, local_ids: set[bytes]) -> Iterator[tuple[bytes, bool]]:
         """Yield the key's id of each sealed election that may be ours, and whether it is over."""
-        seen_sets = set[str]()
-        for listed in client.list_elections(page_size=_PAGE_SIZE, past_decisions=False):
-            election_hash = listed.sealed
-            if not election_hash or listed.meeting or listed.part_of in seen_sets:
-                continue
-            if listed.part_of:
-                seen_sets.add(listed.part_of)
-            if self._is_foreign(election_hash, local_ids):
-                continue
-            if listed.part_of:
-                if election_set := client.find_set(listed.part_of):
-                    self._key_ids[election_hash] = election_set.terms.set_id
-                    yield election_set.terms.set_id, is_key_spent(client, election_set)
-                continue
-            election = client.get_sealed_election(listed.name, e=election_hash)
-            key_id = election.definition.election_id
-            self._key_ids[election_hash] = key_id
-            yield key_id, election.stage in _OVER or listed.HasField("delete_time")
+        listed = client.list_elections(page_size=_PAGE_SIZE, past_decisions=False)
+        sealed = [election for election in listed if election.sealed and not election.meeting]
+        ours = [election for election in sealed if not self._is_foreign(election.sealed, local_ids)]
+        for vote in as_votes(client, ours):
+            key_id = wanted_key(client, vote).election_id
+            self._key_ids.update((part.sealed, key_id) for part in vote.parts)
+            yield key_id, is_key_spent(client, vote)
 
     def _meetings(self, client: Client, local_ids: set[bytes]) -> Iterator[tuple[bytes, bool]]:
         """Yield the id of each meeting whose key is here, and whether it is over."""

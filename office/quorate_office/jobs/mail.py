@@ -25,9 +25,7 @@ from typing import NamedTuple, TypeVar
 from quorate_client import Client, LocalError, NotDone, QuorateError
 from quorate_common.messages import message_of
 from quorate_office import sharing
-from quorate_office.election_sets import standing_names
 from quorate_office.jobs.runner import Runner, is_in_service
-from quorate_office.letters.mailing import election_or_meeting, under_way
 from quorate_office.mail.automatic import has_waiting_mail, note_due_mail, resume_unreachable
 from quorate_office.mail.carrier import describe_reason
 from quorate_office.mail.ledger import LEASE, TRANSIENT, BusyError
@@ -43,7 +41,8 @@ from quorate_office.mail.runs import Note, Runs
 from quorate_office.mail.sending import Ending, Progress
 from quorate_office.roll.electorates.announced import Replaced
 from quorate_office.roll.electorates.upkeep import Renewal
-from quorate_proto.v1.election_pb2 import Election
+from quorate_office.votes.lookup import look_up, under_way
+from quorate_office.votes.vote import Vote
 
 POLL_S = 30
 REQUESTS_POLL_S = 3
@@ -132,7 +131,7 @@ class BackgroundSender:
         Returns false if the invitations are not out yet, or none of them has an address. A failure
         is only logged, as in `send_new_codes`.
         """
-        return self._invite(lambda client: [election_or_meeting(client, election)], logins)
+        return self._invite(lambda client: [look_up(client, election, meetings=True)], logins)
 
     def send_new_codes(
         self, logins: Collection[str], without: str = "", *, done: Iterable[Renewal] = ()
@@ -147,18 +146,18 @@ class BackgroundSender:
             (renewal.name, renewal.login): renewal.outcome == Replaced.REPLACED for renewal in done
         }
 
-        def find_elections(client: Client) -> list[Election]:
+        def find_elections(client: Client) -> list[Vote]:
             return [
                 election
                 for election in under_way(client)
-                if without not in {election.name, *_part_names(client, election)}
+                if without not in {election.name, *election.part_names}
             ]
 
         return self._invite(find_elections, logins, is_replaced)
 
     def _invite(
         self,
-        find_elections: Callable[[Client], list[Election]],
+        find_elections: Callable[[Client], list[Vote]],
         logins: Collection[str],
         is_replaced: Mapping[tuple[str, str], bool] = MappingProxyType({}),
     ) -> bool:
@@ -167,7 +166,7 @@ class BackgroundSender:
         try:
             with self._connect() as client:
                 for election in find_elections(client):
-                    names = _part_names(client, election)
+                    names = election.part_names
                     due = [login for login in logins if _has_new_code(login, names, is_replaced)]
                     if not due:
                         continue
@@ -396,10 +395,6 @@ def _run_elsewhere(note: Note) -> Run:
     """Return what is known of another desk's run."""
     resume_at = note.resume_at if note.resume_at > time.time() else 0.0
     return Run(Request(note.election, note.kind), note.id, Progress(resume_at=resume_at))
-
-
-def _part_names(client: Client, election: Election) -> list[str]:
-    return standing_names(client, election.name) if election.part_of else [election.name]
 
 
 def _has_new_code(

@@ -10,8 +10,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import NamedTuple
 
-from quorate_client import Client, ElectionState, LocalError
-from quorate_client.models import count_ballot_changes
+from quorate_client import Client, LocalError
 from quorate_office.jobs.mail import BackgroundSender, Run
 from quorate_office.mail import Batch, Kind, Mailer, Plan, Progress, Request, State
 from quorate_office.mail.audience import digest_ballot_changes
@@ -23,10 +22,9 @@ from quorate_office.mail.runs import Runs
 from quorate_office.mail.singles import SingleMail, read_single_mail
 from quorate_office.nominations.records import MAIL_PREFIX
 from quorate_office.organisation.settings import Organisation
-from quorate_proto.v1.election_pb2 import Election
+from quorate_office.votes.vote import Vote
 
 MAX_SAVED_SHOWN = 10
-_CURRENT = frozenset({ElectionState.OPEN, ElectionState.ANNOUNCED})
 _RECURRING_KINDS = frozenset({Kind.EXTENSION, Kind.RESTORE, Kind.CORRECTION, Kind.RESULTS})
 """Each new end, restore, correction or result of a meeting gets a new batch of these kinds."""
 
@@ -65,12 +63,12 @@ class MailState(NamedTuple):
         batch = self.latest(kind)
         return batch.id if batch else 0
 
-    def lacks_correction(self, election: Election) -> bool:
+    def lacks_correction(self, election: Vote) -> bool:
         """Return whether the latest withdrawal or notice is still to be mailed."""
         batch = self.latest(Kind.CORRECTION)
         if batch and batch.identity.endswith(digest_ballot_changes(election)):
             return bool(batch.pending) and not self.running
-        return count_ballot_changes(election) > 0 and not election.meeting
+        return election.ballot_changes > 0 and not election.meeting
 
     @property
     def invited(self) -> bool:
@@ -86,7 +84,7 @@ class MailState(NamedTuple):
 
 
 def read_mail_state(
-    folder: Path, organisation: Organisation, sender: BackgroundSender, election: Election | str
+    folder: Path, organisation: Organisation, sender: BackgroundSender, election: Vote | str
 ) -> MailState:
     """Return an election's mail. Letters are not counted if only its name is given.
 
@@ -105,7 +103,7 @@ def read_mail_state(
             state = state._replace(problem=sender.problem(name, Kind(unfinished[-1].kind)))
         if isinstance(election, str):
             return state
-        if not (election.state in _CURRENT or election.meeting):
+        if not (election.is_running or election.meeting):
             return state._replace(scheduled=())  # they stay stored until due, and are never sent
         invitation = state.latest(Kind.INVITATION)
         if will_invite and invitation is None:
@@ -118,7 +116,7 @@ def read_mail_state(
     return state._replace(letters_printed=printed, letters_due=due)
 
 
-def _will_invite(folder: Path, election: Election) -> bool:
+def _will_invite(folder: Path, election: Vote) -> bool:
     """Return whether the invitations have a run, or wait for one."""
     with MailQueue.open(folder, create=False) as queue:
         if awaits_invitation(queue.store, election):
@@ -228,7 +226,7 @@ class MailStatus:
 
 
 def read_mail_status(
-    client: Client, mailer: Mailer, sender: BackgroundSender, election: Election, request: Request
+    client: Client, mailer: Mailer, sender: BackgroundSender, election: Vote, request: Request
 ) -> MailStatus:
     """Return where one kind of mail stands, and what sending would do. Raises LocalError."""
     runs = sender.runs(election.name, request.kind)
@@ -252,7 +250,7 @@ def read_mail_status(
     )
 
 
-def _count_due_letters(folder: Path, election: Election, state: MailState, kind: Kind) -> int:
+def _count_due_letters(folder: Path, election: Vote, state: MailState, kind: Kind) -> int:
     batch = state.latest(kind)
     if kind == Kind.INVITATION:
         return state.letters_due

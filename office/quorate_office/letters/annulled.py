@@ -3,9 +3,8 @@
 from dataclasses import dataclass
 
 from quorate_common.sample_members import is_practice
-from quorate_office.election_sets import is_part
 from quorate_office.letters.mailing import LetterElection
-from quorate_proto.v1.election_pb2 import Election
+from quorate_office.votes.vote import Vote
 
 
 @dataclass(frozen=True, slots=True)
@@ -16,17 +15,17 @@ class AnnulledElection(LetterElection):
     is_part: bool = False
 
 
-def describe_annulled(election: Election) -> AnnulledElection:
+def describe_annulled(election: Vote) -> AnnulledElection:
     """Describe an election that is annulled, whether it is removed or not."""
     return AnnulledElection(
         name=election.name,
         title=election.title,
         # Its own list of voters may be gone, and may have had members of other groups.
-        groups=tuple(election.groups) if is_practice(election.groups) else (),
+        groups=election.groups if is_practice(election.groups) else (),
         opens_us=0,
-        ends_us=election.end_time.ToMicroseconds(),
+        ends_us=election.ends_us,
         weighted=False,
         has_ended=True,
         reason=election.annulled_because,
-        is_part=is_part(election),
+        is_part=election.is_part,
     )

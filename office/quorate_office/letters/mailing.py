@@ -1,6 +1,6 @@
 """Describes a mailing: one set of letters or mails, with its sender, election and voting site.
 
-It also finds the election in the cluster or in a file, and checks the voting site's address.
+It also reads the election from a file, and checks the voting site's address.
 """
 
 import os
@@ -14,13 +14,8 @@ from urllib.parse import quote, urlencode, urlsplit
 
 from quorate_client import (
     Client,
-    ElectionDetails,
     ElectionSet,
-    ElectionState,
     LocalError,
-    Meeting,
-    MeetingState,
-    NotFound,
 )
 from quorate_client.errors import local_error
 from quorate_client.files.io import read_file
@@ -30,25 +25,17 @@ from quorate_counting.definition import LASTING_CODES, MEMBERS
 from quorate_counting.definition import Definition as PlainDefinition
 from quorate_counting.publishing.markdown import to_text
 from quorate_office.accounts.portal import portal_address
-from quorate_office.election_sets import join_parts, require_announced
 from quorate_office.election_toml import read_election_file
 from quorate_office.i18n import USUAL_CONVENTIONS, Conventions
-from quorate_office.letters.agenda import AgendaItem, read_agenda
+from quorate_office.letters.agenda import AgendaItem
 from quorate_office.network.lan import is_lan_address
 from quorate_office.roll.apply import public_keys_of
-from quorate_office.roll.cards import unended_meetings
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.links import meeting_link, personal_link
 from quorate_office.sealed.set_definitions import read_definitions
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.terms import with_usual_access
 from quorate_proto.signing.encoding import to_base64
-from quorate_proto.v1.election_pb2 import (
-    ELECTION_STATE_ANNOUNCED,
-    ELECTION_STATE_CLOSED,
-    ELECTION_STATE_OPEN,
-    Election,
-)
 from quorate_proto.v1.roll_pb2 import Voter
 from quorate_record.formats.booth_manifest import PATH
 from quorate_record.formats.charter import Charter
@@ -64,8 +51,6 @@ SMALL_PRINT_PATH = "small-print"
 FILES = (".toml", ".json")
 """The suffixes of the files that `election_from_file` reads."""
 _UNSAFE_IN_URL = frozenset(" \"'<>\\^`{|}?#@")
-_CURRENT = {ElectionState.ANNOUNCED, ElectionState.OPEN}
-_OVER = {ElectionState.CLOSED, ElectionState.PUBLISHED, ElectionState.ANNULLED}
 
 
 @dataclass(frozen=True, slots=True)
@@ -389,87 +374,6 @@ def parse_root_url(typed: str, *, allow_lan: bool = False) -> str:
     return address
 
 
-def election_from_cluster(client: Client, name: str) -> tuple[LetterElection, bool]:
-    """Return an election from the cluster, and whether its fingerprint is trustworthy.
-
-    It is if the definition's nodes match the profile; otherwise somebody must compare it. Raises
-    NotFound, LocalError if the election is over, and Untrusted if it lacks a signature. `name` may
-    also be a meeting's or a set's.
-    """
-    try:
-        details = client.get_election_details(name)
-    except NotFound as error:
-        other = _meeting_or_set(client, name, error)
-        if not isinstance(other, ElectionSet):
-            return invitation_to(client, other), True
-        require_announced(other)
-        _require_not_over(other.as_election())
-        return describe_set(client, other)
-    _require_not_over(details.election)
-    election, is_trusted = _describe_election(client, details)
-    if details.election.part_of:
-        election = replace(election, election_set=client.find_set(name))
-    return election.with_read_token(client), is_trusted
-
-
-def _require_not_over(election: Election) -> None:
-    name = election.name
-    if election.state in _OVER:
-        text = f"{name} is over, so no letters are needed"
-        raise local_error(text, code="election-over", name=name)
-
-
-def describe_set(client: Client, election_set: ElectionSet) -> tuple[LetterElection, bool]:
-    """Like `election_from_cluster`, for a set of which some part is not annulled."""
-    described = [
-        _describe_election(client, client.get_election_details(part.name))
-        for part in election_set.standing
-    ]
-    parts = [part for part, _ in described]
-    whole = election_set.as_election()
-    election = replace(
-        parts[0],
-        name=whole.name,
-        title=whole.title,
-        groups=tuple(whole.groups),
-        ends_us=min(part.ends_us for part in parts),  # they differ if an extension was interrupted
-        weighted=any(part.weighted for part in parts),
-        members_only=whole.members_only,
-        election_set=election_set,
-    )
-    return election.with_read_token(client), all(is_trusted for _, is_trusted in described)
-
-
-def _describe_election(client: Client, details: ElectionDetails) -> tuple[LetterElection, bool]:
-    name = details.election.name
-    if details.election.sealed:
-        sealed = client.get_sealed_election(name)
-        sealed.check()
-        election = LetterElection.of_sealed(sealed.definition, sealed.response.ends_us)
-        is_trusted = sealed.is_identified
-    else:
-        ends_us = details.election.end_time.ToMicroseconds()
-        election = LetterElection.of_plain(name, details.definition, ends_us)
-        is_trusted = True
-    restore = details.election.restore
-    election = replace(
-        election,
-        name=name,
-        restored_to_us=restore.data_time.ToMicroseconds(),
-        restored_at_us=restore.restore_time.ToMicroseconds(),
-    )
-    return election, is_trusted
-
-
-def invitation_to(client: Client, meeting: Meeting) -> LetterElection:
-    """Describe a meeting with its agenda. Raises LocalError if it has ended."""
-    if meeting.state == MeetingState.ENDED:
-        problem = f"{meeting.name} has ended, so nobody is invited"
-        raise local_error(problem, code="meeting-over", name=meeting.name)
-    election = LetterElection.of_meeting(meeting.name, meeting.terms).with_read_token(client)
-    return replace(election, agenda=read_agenda(client, meeting))
-
-
 def is_set_up_in(folder: Path, election: LetterElection) -> bool:
     """Return whether a sealed election is one that this folder has defined.
 
@@ -484,58 +388,6 @@ def is_set_up_in(folder: Path, election: LetterElection) -> bool:
             if Definition.read(read_file(file, limit=MAX_BYTES)) == election.sealed:
                 return True
     return False
-
-
-def election_or_meeting(client: Client, name: str) -> Election:
-    """Return an election, or a meeting or a set in the same form. Raises NotFound.
-
-    Of a meeting, the field `meeting` equals `name`, and the state is OPEN until it ends.
-    """
-    try:
-        return client.get_election(name)
-    except NotFound as error:
-        meeting = _meeting_or_set(client, name, error)
-    if isinstance(meeting, ElectionSet):
-        return meeting.as_election()
-    has_ended = meeting.state == MeetingState.ENDED
-    return Election(
-        name=name,
-        meeting=name,
-        title=meeting.terms.title,
-        groups=meeting.terms.groups,
-        state=ELECTION_STATE_CLOSED if has_ended else ELECTION_STATE_OPEN,
-        definition_hash=meeting.terms.meeting_id,
-    )
-
-
-def under_way(client: Client) -> list[Election]:
-    """Return the elections and meetings that have not ended, without meetings' votes.
-
-    A set stands for its parts. A meeting has only `name`, `meeting`, `groups` and `state`, which
-    is OPEN once it has begun.
-    """
-    elections = [
-        election
-        for election in client.list_elections(page_size=1000, past_decisions=False)
-        if election.state in _CURRENT and not election.meeting
-    ]
-    elections = join_parts(client, elections)
-    for meeting in unended_meetings(client):
-        has_begun = meeting.state == MeetingState.OPEN
-        state = ELECTION_STATE_OPEN if has_begun else ELECTION_STATE_ANNOUNCED
-        name = meeting.name
-        elections.append(Election(name=name, meeting=name, groups=meeting.groups, state=state))
-    return elections
-
-
-def _meeting_or_set(client: Client, name: str, no_election: NotFound) -> Meeting | ElectionSet:
-    """Return what has a name that no election has. If nothing does, raise the first error."""
-    try:
-        return client.get_meeting(name)
-    except NotFound:
-        if election_set := client.find_set(name):
-            return election_set
-        raise no_election from None
 
 
 def election_from_file(file: Path) -> LetterElection:

@@ -9,20 +9,20 @@ Rule 3. A part of a set has no mail of its own. Its cancellation is for those me
 
 import json
 from collections.abc import Collection, Sequence
+from dataclasses import replace
 
-from quorate_client import Client, NotFound
+from quorate_client import Client
 from quorate_client.errors import local_error
-from quorate_office.election_sets import election_or_set, is_part
 from quorate_office.letters.recipients import printed_numbers
 from quorate_office.mail.deliveries import Batch, Kind, State
-from quorate_office.mail.identity import identity_of
 from quorate_office.mail.planning import failed_addresses, stalled_addresses
 from quorate_office.mail.queue import MailQueue
 from quorate_office.mail.untold import Untold
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
 from quorate_office.store.database import Store
-from quorate_proto.v1.election_pb2 import ELECTION_STATE_ANNULLED, Election
+from quorate_office.votes.lookup import look_up_or_none
+from quorate_office.votes.vote import Vote
 
 CANCELLATION_LETTERS = "cancelled"
 """The prefix under which `mail.printed` keeps the readers of printed cancellations."""
@@ -34,38 +34,26 @@ _ADDRESSES = """SELECT login, email FROM json_each(?) CROSS JOIN members ON logi
     WHERE +list = ? AND voter IS NOT NULL"""
 
 
-def find_annulled(client: Client, store: Store, name: str) -> Election | None:
+def find_annulled(client: Client, store: Store, name: str) -> Vote | None:
     """Return the annulled election of this name, also if it is removed. Raises LocalError."""
-    try:
-        election = election_or_set(client, name)
-    except NotFound:
-        return find_removed(client, store, name)
-    is_annulled = election.state == ELECTION_STATE_ANNULLED
-    return election if is_annulled and not election.meeting else None
+    vote = look_up_or_none(client, name) or find_removed(client, store, name)
+    return vote if vote is not None and vote.is_annulled and not vote.meeting else None
 
 
-def find_removed(client: Client, store: Store, name: str) -> Election | None:
+def find_removed(client: Client, store: Store, name: str) -> Vote | None:
     """Return a removed election as an annulled one that ended at its removal (rule 2)."""
     removal = client.get_removal(name)
     if removal is None or removal.is_meeting:
         return None
-    identity = removal.identity
-    if not identity:  # a voter had created it, so only its mail knows what it was
-        known = [batch.identity for batch in MailQueue(store).batches(name) if batch.identity]
-        identity = bytes.fromhex(known[-1].partition(" ")[0]) if known else b""
-    return Election(
-        name=name,
-        title=removal.title,
-        groups=removal.groups,
-        state=ELECTION_STATE_ANNULLED,
-        annulled_because=removal.annulled_because,
-        definition_hash=identity,
-        end_time=removal.remove_time,
-        part_of=removal.part_of,
-    )
+    vote = Vote.of_removal(removal)
+    if vote.identity:
+        return vote
+    # A voter had created it, so only its mail knows what it was.
+    known = [batch.identity for batch in MailQueue(store).batches(name) if batch.identity]
+    return replace(vote, identity=bytes.fromhex(known[-1].partition(" ")[0])) if known else vote
 
 
-def require_invited(directory: Directory, election: Election) -> frozenset[str]:
+def require_invited(directory: Directory, election: Vote) -> frozenset[str]:
     """Return the login ids that the cancellation is for (rule 1). Raises LocalError if none."""
     invited = _invited(directory, election)
     if not invited:
@@ -74,16 +62,16 @@ def require_invited(directory: Directory, election: Election) -> frozenset[str]:
     return invited
 
 
-def find_untold_annulment(directory: Directory, election: Election) -> Untold | None:
+def find_untold_annulment(directory: Directory, election: Vote) -> Untold | None:
     """Return who has not been told that an election is annulled, if anybody."""
     store = directory.store
     queue = MailQueue(store)
     batches = _batches(store, election)
-    occasion = f"{identity_of(election)} {election.end_time.ToMicroseconds()}"
+    occasion = f"{election.identity.hex()} {election.ends_us}"
     cancellations = [
         batch for batch in batches if batch.kind == Kind.CANCELLATION and batch.identity == occasion
     ]
-    printed = printed_numbers(store, election.name, identity_of(election), CANCELLATION_LETTERS)
+    printed = printed_numbers(store, election.name, election.identity.hex(), CANCELLATION_LETTERS)
     informed = _reached(queue, cancellations) | _logins(store, printed)
     waiting = sorted(_invited(directory, election) - informed)
     addresses = store.query(_ADDRESSES, (json.dumps(waiting), directory.list))
@@ -92,9 +80,10 @@ def find_untold_annulment(directory: Directory, election: Election) -> Untold | 
     troubled = queue.troubled_deliveries([batch.id for batch in batches])
     missed = failed_addresses(troubled).keys() | stalled_addresses(troubled)
     by_mail = sum(1 for login, email in addresses if email and (login, email) not in missed)
-    title = election.title or election.name
-    was_mailed = bool(batches or queue.batches(election.part_of or election.name))
-    return Untold(election.name, title, by_mail, len(addresses) - by_mail, was_mailed=was_mailed)
+    was_mailed = bool(batches or queue.batches(election.whole))
+    return Untold(
+        election.name, election.title, by_mail, len(addresses) - by_mail, was_mailed=was_mailed
+    )
 
 
 def find_untold_removal(directory: Directory, name: str) -> Untold | None:
@@ -129,26 +118,26 @@ def _recent_names(store: Store) -> list[str]:
     return list(dict.fromkeys(name for (name,) in rows))
 
 
-def _batches(store: Store, election: Election) -> list[Batch]:
-    identity = identity_of(election)
+def _batches(store: Store, election: Vote) -> list[Batch]:
+    identity = election.identity.hex()
     return [batch for batch in MailQueue(store).batches(election.name) if batch.is_about(identity)]
 
 
-def _invited(directory: Directory, election: Election) -> frozenset[str]:
-    if is_part(election):
+def _invited(directory: Directory, election: Vote) -> frozenset[str]:
+    if election.is_part:
         return _invited_to_part(directory, election)
     store = directory.store
     earlier = [batch for batch in _batches(store, election) if batch.kind != Kind.CANCELLATION]
-    printed = printed_numbers(store, election.name, identity_of(election))
+    printed = printed_numbers(store, election.name, election.identity.hex())
     return _reached(MailQueue(store), earlier) | _logins(store, printed)
 
 
-def _invited_to_part(directory: Directory, part: Election) -> frozenset[str]:
-    election_set = directory.client.find_set(part.part_of)
-    if election_set is None or not election_set.standing:
+def _invited_to_part(directory: Directory, part: Vote) -> frozenset[str]:
+    whole = look_up_or_none(directory.client, part.whole)
+    if whole is None or whole.is_annulled or not whole.parts:
         return frozenset()
-    members = directory.search(groups=tuple(part.groups)).members
-    return _invited(directory, election_set.as_election()) & {member.login_id for member in members}
+    members = directory.search(groups=part.groups).members
+    return _invited(directory, whole) & {member.login_id for member in members}
 
 
 def _reached(queue: MailQueue, batches: Sequence[Batch]) -> frozenset[str]:

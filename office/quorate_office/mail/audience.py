@@ -15,11 +15,9 @@ from pathlib import Path
 from quorate_client import (
     Client,
     ElectionDetails,
-    ElectionSet,
     ElectionState,
     GetResultsOutcome,
     LocalError,
-    NotFound,
     SealedElection,
 )
 from quorate_client.errors import local_error
@@ -27,18 +25,12 @@ from quorate_counting.definition import LASTING_CODES, Definition
 from quorate_counting.display import visible
 from quorate_counting.publishing.markdown import to_text
 from quorate_counting.publishing.publication import Publication
-from quorate_office.election_sets import is_part, is_whole_set, require_announced
 from quorate_office.election_toml import read_election_file
 from quorate_office.letters.annulled import describe_annulled
-from quorate_office.letters.mailing import (
-    LetterElection,
-    describe_set,
-    election_from_cluster,
-    election_or_meeting,
-)
+from quorate_office.letters.describing import describe_vote
+from quorate_office.letters.mailing import LetterElection
 from quorate_office.letters.recipients import AddressBook, Only
 from quorate_office.mail.annulment_mail import find_annulled, require_invited
-from quorate_office.mail.identity import identity_of
 from quorate_office.mail.meeting_mail import MeetingMail, find_meeting_mail
 from quorate_office.mail.participation import Participation, marked_for_paper, meeting_participation
 from quorate_office.mail.queue import Kind
@@ -53,8 +45,10 @@ from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates.sets import SetElectorate
 from quorate_office.terms import of_draft, with_usual_access
-from quorate_proto.signing.encoding import from_json
-from quorate_proto.v1.election_pb2 import Election
+from quorate_office.votes.lookup import look_up, read_details, read_sealed
+from quorate_office.votes.steps import require_announced
+from quorate_office.votes.vote import Vote, VoteKind
+from quorate_proto.v1.election_pb2 import Election, Restore
 
 
 @dataclass(frozen=True, slots=True)
@@ -135,7 +129,7 @@ class Audience:
         return f"{self.identity} {events.get(kind, '')}".strip()
 
 
-def digest_ballot_changes(election: Election) -> str:
+def digest_ballot_changes(election: Vote) -> str:
     """Return a digest of the notices and withdrawals. Their number can recur after a restore."""
     withdrawn = sorted(
         (question_id, choice)
@@ -155,22 +149,19 @@ def find_subject(
     `codes` knows what a meeting's members have been told.
     """
     if kind == Kind.NOTICE:
-        return Audience(_planned_election(client, name), "", letters=(), skipped={}, only=())
+        return Audience(_planned_election(client, name, codes), "", letters=(), skipped={}, only=())
     if kind == Kind.CANCELLATION:
         return _cancellation_subject(Directory(client, codes), name)
-    election = election_or_meeting(client, name)
-    if kind != Kind.CORRECTION:
-        require_whole_set(election)
-    if is_whole_set(election):
-        return _set_subject(client, name, kind, language)
-    if election.meeting:
-        require_whole_meeting(election)
+    vote = look_up(client, name, meetings=True)
+    require_own_mail(vote, kind)
+    require_announced(vote)
+    if vote.meeting:
         if kind.has_code:
-            _check_open(election, kind)
+            _check_open(vote, kind)
         return _meeting_subject(Directory(client, codes), name, kind)
     if kind == Kind.RESULTS:
-        return _results_subject(client, name, election, language)
-    return _voting_subject(client, name, election, kind)
+        return _results_subject(client, vote, language)
+    return _voting_subject(client, vote, kind)
 
 
 def _meeting_subject(directory: Directory, name: str, kind: Kind) -> Audience:
@@ -186,107 +177,72 @@ def _cancellation_subject(directory: Directory, name: str) -> Audience:
     invited = require_invited(directory, election)
     described = describe_annulled(election)
     return Audience(
-        described, identity_of(election), letters=(), skipped={}, only=(), invited=invited
+        described, election.identity.hex(), letters=(), skipped={}, only=(), invited=invited
     )
 
 
-def _results_subject(client: Client, name: str, election: Election, language: str) -> Audience:
-    publication = _publication(client, name, language)
-    require_reviewed(publication)
-    sealed = client.get_sealed_election(name, e=election.sealed) if election.sealed else None
-    described = _describe_announced(client, client.get_election_details(name))
-    may_know = not election.sealed or described.officers_see_voters
-    return Audience(
-        described,
-        identity_of(election),
-        letters=(),
-        skipped={},
-        only=(),
-        publication=with_rounds(client, publication, with_tokens=True),
-        sealed=sealed,
-        changes="".join(result.casting_vote for result in publication.results),
+def _results_subject(client: Client, vote: Vote, language: str) -> Audience:
+    if vote.is_annulled:
+        raise _no_result(vote.name)
+    results = [_part_result(client, part, language) for part in vote.parts]
+    publications = [result.publication for result in results if result.publication]
+    changes = "".join(result.casting_vote for part in publications for result in part.results)
+    if vote.is_set:
+        described, _ = describe_vote(client, vote)
+    else:
+        described = _describe_announced(client, read_details(client, vote, vote.leading))
+    subject = Audience(
+        described, vote.identity.hex(), letters=(), skipped={}, only=(), changes=changes
+    )
+    may_know = not vote.is_sealed or described.officers_see_voters
+    if vote.is_set:  # each part tells its readers whether they have voted, if officers may know
+        participation = None if may_know else Participation()
+        results += removed_parts(client, vote)
+        return replace(subject, participation=participation, part_results=results)
+    [publication] = publications
+    return replace(
+        subject,
+        publication=publication,
+        sealed=results[0].sealed,
         participation=Participation(voted=frozenset() if may_know else None),
         roll_call=find_roll_call(client, publication, whole=False),
     )
 
 
-def _set_subject(client: Client, name: str, kind: Kind, language: str) -> Audience:
-    """Return the subject of a mail about a whole set."""
-    election_set = client.find_set(name)
-    if election_set is None:
-        raise NotFound(f"{name} was annulled just now")
-    require_announced(election_set)
-    whole = election_set.as_election()
-    if kind == Kind.RESULTS:
-        return _set_results_subject(client, election_set, language)
-    _check_open(whole, kind)
-    if kind == Kind.RESTORE:
-        require_restored(whole)
-    if kind == Kind.EXTENSION:
-        for part in election_set.standing:  # an extension may have been interrupted
-            _check_extended(client.get_election_details(part.name))
-    described, is_verified = describe_set(client, election_set)
-    subject = Audience(
-        described, identity_of(whole), letters=(), skipped={}, only=(), is_verified=is_verified
-    )
-    if kind == Kind.CORRECTION:  # the notices that all parts have
-        details = client.get_election_details(election_set.standing[0].name)
-        corrected = _with_corrections(described, replace(details, election=whole))
-        return replace(subject, election=corrected, changes=digest_ballot_changes(whole))
-    if kind == Kind.INVITATION:
-        return subject
-    return replace(subject, on_paper=marked_for_paper(client, whole))
+def _part_result(client: Client, part: Election, language: str) -> PartResult:
+    if part.annulled_because:
+        return PartResult(Vote.of_election(part))
+    results = client.get_results(part.name)
+    if results.outcome != GetResultsOutcome.AVAILABLE:
+        require_no_paper_awaited(part)
+        raise _no_result(part.name)
+    publication = fetch_publication(client, part.name, results, language=language)
+    require_reviewed(publication)
+    linked = with_rounds(client, publication, with_tokens=True)
+    return PartResult(Vote.of_election(part), linked, read_sealed(client, part))
 
 
-def _set_results_subject(client: Client, election_set: ElectionSet, language: str) -> Audience:
-    if not election_set.standing:
-        raise _no_result(election_set.name)
-    results = list[PartResult]()
-    changes = ""
-    for part in election_set.parts:
-        if part.annulled_because:
-            results.append(PartResult(part))
-            continue
-        publication = _publication(client, part.name, language)
-        require_reviewed(publication)
-        sealed = client.get_sealed_election(part.name, e=part.sealed) if part.sealed else None
-        results.append(PartResult(part, with_rounds(client, publication, with_tokens=True), sealed))
-        changes += "".join(result.casting_vote for result in publication.results)
-    results += [PartResult(part) for part in removed_parts(client, election_set)]
-    described, _ = describe_set(client, election_set)
-    may_know = described.sealed is None or described.officers_see_voters
-    return Audience(
-        described,
-        identity_of(election_set.as_election()),
-        letters=(),
-        skipped={},
-        only=(),
-        changes=changes,
-        participation=None if may_know else Participation(),  # otherwise each part tells
-        part_results=results,
-    )
-
-
-def _voting_subject(client: Client, name: str, election: Election, kind: Kind) -> Audience:
+def _voting_subject(client: Client, vote: Vote, kind: Kind) -> Audience:
     """Return the subject of a mail that lets its reader vote."""
-    _check_open(election, kind)
+    _check_open(vote, kind)
     if kind == Kind.EXTENSION:
-        _check_extended(client.get_election_details(name))
+        for part in vote.standing:  # an extension may have been interrupted
+            _check_extended(part)
     if kind == Kind.RESTORE:
-        require_restored(election)
-    described, is_verified = election_from_cluster(client, name)
+        require_restored(vote)
+    described, is_verified = describe_vote(client, vote)
     subject = Audience(
-        described, identity_of(election), letters=(), skipped={}, only=(), is_verified=is_verified
+        described, vote.identity.hex(), letters=(), skipped={}, only=(), is_verified=is_verified
     )
-    if election.is_decision:
-        definition = client.get_election_details(name).definition
-        subject = replace(subject, wording=_whole_wording(definition), decision=election)
+    if vote.kind == VoteKind.DECISION:
+        definition = read_details(client, vote, vote.leading).definition
+        subject = replace(subject, wording=_whole_wording(definition), decision=vote.leading)
     if kind == Kind.CORRECTION:
-        details = client.get_election_details(name)
-        corrected = _with_corrections(described, details)
-        return replace(subject, election=corrected, changes=digest_ballot_changes(details.election))
+        definition = read_details(client, vote, vote.leading).definition
+        corrected = _with_corrections(described, vote, definition)
+        return replace(subject, election=corrected, changes=digest_ballot_changes(vote))
     if kind != Kind.INVITATION:
-        return replace(subject, on_paper=marked_for_paper(client, election))
+        return replace(subject, on_paper=marked_for_paper(client, vote.standing))
     return subject
 
 
@@ -299,19 +255,22 @@ def _whole_wording(definition: Definition) -> list[str]:
     return [visible(paragraph, keep="\n\t") for paragraph in paragraphs if paragraph]
 
 
-def _with_corrections(election: LetterElection, details: ElectionDetails) -> LetterElection:
+def _with_corrections(
+    election: LetterElection, vote: Vote, definition: Definition
+) -> LetterElection:
     """Add the ballot's withdrawals and notices. Raises LocalError if it has none."""
-    questions = details.definition.questions
+    questions = definition.questions
     withdrawn: list[str] = []
     for question in questions:
-        for choice in details.withdrawn.get(question.id, ()):
+        choices = vote.withdrawn[question.id].choices if question.id in vote.withdrawn else ()
+        for choice in choices:
             candidate = question.choices[choice]
             withdrawn.append(f"{candidate} ({question.text})" if len(questions) > 1 else candidate)
-    notices = tuple(notice.text for notice in details.election.corrections.notices)
+    notices = tuple(notice.text for notice in vote.corrections.notices)
     if not (withdrawn or notices):
         problem = f"the ballot of {election.name} has no notice, and no candidate has withdrawn"
         raise local_error(problem, code="mail-not-corrected", name=election.name)
-    revote = details.definition.revote
+    revote = definition.revote
     return replace(election, notices=notices, withdrawn=tuple(withdrawn), revote=revote)
 
 
@@ -339,7 +298,7 @@ def with_participation(client: Client, book: AddressBook, audience: Audience) ->
     if election.HasField("delete_time"):  # nobody can tell any more
         return replace(audience, participation=None)
     participation = Participation(
-        voted=book.voted(audience.only), on_paper=marked_for_paper(client, election)
+        voted=book.voted(audience.only), on_paper=marked_for_paper(client, [election])
     )
     return replace(audience, participation=participation)
 
@@ -372,35 +331,31 @@ def with_voters(
     return replace(subject, letters=remaining, skipped=skipped, voted=voted_count, only=None)
 
 
-def require_whole_meeting(subject: Election) -> None:
-    """Raise LocalError for one vote of a meeting, which has no mail of its own."""
-    if subject.meeting not in {"", subject.name}:
-        problem = (
-            f"this is a vote of the meeting {subject.meeting}; send the meeting's mail instead"
-        )
-        raise local_error(problem, code="mail-meeting", name=subject.meeting)
+def require_own_mail(vote: Vote, kind: Kind) -> None:
+    """Raise LocalError for one vote of a meeting or one part of a set, which the whole speaks for.
+
+    Only a change of a part's ballot is mailed alone.
+    """
+    if vote.kind == VoteKind.MEETING_VOTE:
+        problem = f"this is a vote of the meeting {vote.whole}; send the meeting's mail instead"
+        raise local_error(problem, code="mail-meeting", name=vote.whole)
+    if vote.is_part and kind != Kind.CORRECTION:
+        problem = f"this is a part of {vote.whole}; send the whole election's mail instead"
+        raise local_error(problem, code="mail-part", name=vote.whole)
 
 
-def require_whole_set(subject: Election) -> None:
-    """Raise LocalError for one part of a set. Only a change of its ballot is mailed alone."""
-    if is_part(subject):
-        problem = f"this is a part of {subject.part_of}; send the whole election's mail instead"
-        raise local_error(problem, code="mail-part", name=subject.part_of)
-
-
-def is_voting_over(election: Election) -> bool:
+def is_voting_over(election: Vote) -> bool:
     """Return whether an election or a meeting takes no more votes.
 
     Its state alone does not tell: after a start, the nodes' clock may take a while to catch up.
     """
-    if election.state not in {ElectionState.ANNOUNCED, ElectionState.OPEN}:
-        return True
-    return 0 < election.end_time.ToMicroseconds() <= time.time() * 1e6
+    return not election.is_running or 0 < election.ends_us <= time.time() * 1e6
 
 
-def _check_open(election: Election, kind: Kind) -> None:
+def _check_open(election: Vote, kind: Kind) -> None:
     name = election.name
-    if election.state == ElectionState.ANNOUNCED and kind == Kind.REMINDER:
+    is_early = election.state == ElectionState.ANNOUNCED and not election.meeting
+    if is_early and kind == Kind.REMINDER:
         problem = f"voting in {name} has not begun, so there is nobody to remind"
         raise local_error(problem, code="mail-not-open", name=name)
     if is_voting_over(election):
@@ -408,15 +363,15 @@ def _check_open(election: Election, kind: Kind) -> None:
         raise local_error(problem, code="mail-over", name=name)
 
 
-def require_restored(election: Election) -> None:
-    """Raise LocalError unless a restore may have lost some of an election's ballots."""
-    if not election.HasField("restore"):
-        problem = f"no restore has lost any ballots of {election.name}"
-        raise local_error(problem, code="not-restored", name=election.name)
+def require_restored(vote: Vote) -> Restore:
+    """Return the restore that may have lost some of a vote's ballots. Raises LocalError if none."""
+    if vote.restore is None:
+        problem = f"no restore has lost any ballots of {vote.name}"
+        raise local_error(problem, code="not-restored", name=vote.name)
+    return vote.restore
 
 
-def _check_extended(details: ElectionDetails) -> None:
-    election = details.election
+def _check_extended(election: Election) -> None:
     if not election.corrections.extensions:
         problem = (
             f"the end of {election.name} has not moved; give more time first; "
@@ -425,25 +380,26 @@ def _check_extended(details: ElectionDetails) -> None:
         raise local_error(problem, code="mail-not-extended", name=election.name)
 
 
-def _planned_election(client: Client, name: str) -> LetterElection:
+def _planned_election(client: Client, name: str, codes: CodeList | None) -> LetterElection:
     """Return a notice's election. Until it is announced, it has no electorate."""
     if name.endswith(".toml"):
         election_file = with_usual_access(read_election_file(Path(name)))
         return replace(
             LetterElection.of_plain(election_file.name, election_file.definition), codes=""
         )
-    try:
-        details = client.get_election_details(name)
-    except NotFound:
-        if client.find_set(name):
-            described, _ = election_from_cluster(client, name)
-            return described
-        definition = Definition.from_json(from_json(client.get_draft(name).definition))
-        settled = with_usual_access(of_draft(name, definition))
+    vote = look_up(client, name, drafts_in=Path() if codes is None else codes.path.parent)
+    if vote.file is not None:
+        return _planned_election(client, str(vote.file), codes)
+    if vote.draft is not None:
+        settled = with_usual_access(of_draft(name, vote.draft))
         return replace(LetterElection.of_plain(name, settled.definition), codes="")
-    require_whole_set(details.election)
-    _check_open(details.election, Kind.NOTICE)
-    return _describe_announced(client, details)
+    require_own_mail(vote, Kind.NOTICE)
+    require_announced(vote)
+    _check_open(vote, Kind.NOTICE)
+    if vote.is_set:
+        described, _ = describe_vote(client, vote)
+        return described
+    return _describe_announced(client, read_details(client, vote, vote.leading))
 
 
 def _describe_announced(client: Client, details: ElectionDetails) -> LetterElection:
@@ -454,14 +410,6 @@ def _describe_announced(client: Client, details: ElectionDetails) -> LetterElect
     codes = (described.codes or LASTING_CODES) if election.electorate else ""
     described = replace(described, codes=codes, members_only=election.members_only)
     return described.with_read_token(client)
-
-
-def _publication(client: Client, name: str, language: str) -> Publication:
-    results = client.get_results(name)
-    if results.outcome != GetResultsOutcome.AVAILABLE:
-        require_no_paper_awaited(client, name)
-        raise _no_result(name)
-    return fetch_publication(client, name, results, language=language)
 
 
 def _no_result(name: str) -> LocalError:

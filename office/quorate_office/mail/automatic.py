@@ -24,6 +24,7 @@ from quorate_office.mail.queue import Kind, MailQueue
 from quorate_office.mail.runs import Runs
 from quorate_office.store.database import Store
 from quorate_office.store.locks import retrying
+from quorate_office.votes.vote import Vote
 from quorate_proto.v1.election_pb2 import Election
 
 _DUE_IN = {Kind.INVITATION: ElectionState.OPEN, Kind.RESULTS: ElectionState.PUBLISHED}
@@ -92,10 +93,10 @@ def has_waiting_mail(folder: Path) -> bool:
         return bool(store.query("SELECT 1 FROM mail_automatic LIMIT 1"))
 
 
-def awaits_invitation(store: Store, election: Election) -> bool:
+def awaits_invitation(store: Store, election: Vote) -> bool:
     """Return whether a desk is going to begin an election's invitations. Raises LocalError."""
     query = f"SELECT definition_hash FROM mail_automatic {_WHERE_ROW}"
-    return store.query(query, (election.name, Kind.INVITATION)) == [(election.definition_hash,)]
+    return store.query(query, (election.name, Kind.INVITATION)) == [(election.identity,)]
 
 
 def note_due_mail(client: Client, folder: Path) -> None:

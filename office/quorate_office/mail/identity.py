@@ -1,16 +1,8 @@
 """Tells the mail of an election from that of an earlier one with the same name."""
 
 from collections.abc import Sequence
-from hashlib import sha256
 
 from quorate_office.mail.deliveries import Batch, Kind
-from quorate_proto.v1.election_pb2 import Election
-
-
-def identity_of(election: Election) -> str:
-    """Return a value that differs between two elections that had the same name."""
-    ballot = repr((list(election.groups), list(election.choices))).encode()
-    return (election.sealed or election.definition_hash or sha256(ballot).digest()).hex()
 
 
 def batches_about(batches: Sequence[Batch], identity: str, *, is_annulled: bool) -> list[Batch]:

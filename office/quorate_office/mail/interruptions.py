@@ -6,10 +6,11 @@ from math import inf
 from pathlib import Path
 
 from quorate_client import Client, NotDone, NotFound
-from quorate_office.letters.mailing import LetterElection, election_or_meeting
+from quorate_office.letters.mailing import LetterElection
 from quorate_office.mail.audience import is_voting_over
 from quorate_office.mail.queue import MailQueue
 from quorate_office.mail.singles import due_singles
+from quorate_office.votes.lookup import look_up
 
 LOOK_EVERY_S = 1.0
 GIVE_WAY_S = 5.0
@@ -65,12 +66,12 @@ class VotingWatch:
         if not is_past_end and time.monotonic() < self._next_look_at:
             return False
         try:
-            election = election_or_meeting(self._client, self._name)
+            election = look_up(self._client, self._name, meetings=True)
         except NotFound:
             return True
         except NotDone:  # then nobody can close or extend it either
             self._next_look_at = time.monotonic() + _LOOK_AGAIN_S
             return is_past_end
         self._next_look_at = time.monotonic() + LOOK_EVERY_S
-        self._ends = election.end_time.ToMicroseconds() / 1e6 or inf
+        self._ends = election.ends_us / 1e6 or inf
         return is_voting_over(election)

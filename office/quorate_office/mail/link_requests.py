@@ -24,7 +24,6 @@ from typing import NamedTuple
 from quorate_client import Client, ElectionState, LocalError, NotFound
 from quorate_common.sample_members import is_practice
 from quorate_office import sharing
-from quorate_office.letters.mailing import election_or_meeting, under_way
 from quorate_office.letters.recipients import AddressBook, address_hash
 from quorate_office.mail.ledger import TRANSIENT
 from quorate_office.mail.mailer import Mailer
@@ -36,7 +35,8 @@ from quorate_office.mail.singles import is_dispatched
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.roll.credentials import open_codes
 from quorate_office.store.database import Store
-from quorate_proto.v1.election_pb2 import Election
+from quorate_office.votes.lookup import under_way
+from quorate_office.votes.vote import Vote
 
 CLIENT_REQUESTS_PER_HOUR = 20
 REQUESTS_PER_DAY = 2000
@@ -212,11 +212,11 @@ class _Turn:
                     has_failed = True
         sharing.retrying(partial(self._close, request, has_failed=has_failed))
 
-    def _is_inviting(self, election: Election) -> bool:
+    def _is_inviting(self, election: Vote) -> bool:
         """Return whether an election is open, or the officers have already sent invitations."""
         if election.state == ElectionState.OPEN:
             return True
-        batches = self._mailer.batches(election_or_meeting(self._client, election.name))
+        batches = self._mailer.batches(election)
         return any(batch.kind == Kind.INVITATION for batch in batches)
 
     def _is_owed(self, request: _Request, election: str, login: str) -> bool:

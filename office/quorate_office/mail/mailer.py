@@ -22,14 +22,8 @@ from quorate_client import Client, NotDone
 from quorate_client.errors import LocalError, local_error
 from quorate_common.messages import message_of
 from quorate_office import sharing
-from quorate_office.election_sets import is_part
 from quorate_office.i18n import Edge
-from quorate_office.letters.mailing import (
-    election_or_meeting,
-    is_set_up_in,
-    with_portal,
-    with_servers,
-)
+from quorate_office.letters.mailing import is_set_up_in, with_portal, with_servers
 from quorate_office.letters.recipients import AddressBook
 from quorate_office.letters.wording import Wording
 from quorate_office.mail.audience import (
@@ -71,6 +65,7 @@ from quorate_office.roll.credentials import CodeList, open_codes
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.renewal import check_renewal, renew_codes
 from quorate_office.store.database import STORE_FILE
+from quorate_office.votes.lookup import look_up
 
 REPLAN_S = 300
 """How often a long run looks again at the election, the roll and who has voted."""
@@ -268,9 +263,7 @@ class Mailer(Carrier, Reminders, Tracking):
         self, client: Client, name: str, logins: Collection[str]
     ) -> Request | None:
         """Return the resend that brings voters their new codes, if the invitations are out."""
-        subject = election_or_meeting(client, name)
-        if is_part(subject):
-            subject = election_or_meeting(client, subject.part_of)
+        subject = look_up(client, name, meetings=True).with_siblings
         name = subject.name
         batches = self.batches(subject)
         if not any(batch.kind == Kind.INVITATION for batch in batches):

@@ -17,12 +17,13 @@ from hashlib import sha256
 from pathlib import Path
 from typing import NamedTuple
 
-from quorate_client import Client, Meeting, MeetingState, NotFound
+from quorate_client import Client, ElectionState, Meeting, MeetingState, NotFound
 from quorate_client.errors import local_error
 from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.instructions.instruction import read_lapsed
+from quorate_office.letters.describing import invitation_to
 from quorate_office.letters.editions import Edition
-from quorate_office.letters.mailing import LetterElection, election_or_meeting, invitation_to
+from quorate_office.letters.mailing import LetterElection
 from quorate_office.letters.meeting_changes import describe_changes
 from quorate_office.letters.news import News
 from quorate_office.letters.outcomes import read_results
@@ -34,7 +35,8 @@ from quorate_office.mail.untold import Untold
 from quorate_office.refusal import require_reviewed
 from quorate_office.roll.directory import Directory
 from quorate_office.store.database import Store
-from quorate_proto.v1.election_pb2 import ELECTION_STATE_ANNULLED, ELECTION_STATE_CLOSED, Election
+from quorate_office.votes.lookup import look_up
+from quorate_office.votes.vote import Vote
 
 _KINDS = frozenset({Kind.INVITATION, Kind.CORRECTION, Kind.REMINDER, Kind.RESULTS})
 _MEMBERS = """SELECT number, login, email
@@ -150,10 +152,10 @@ def _cancelled_editions(client: Client, store: Store) -> dict[str, Edition]:
     return {name: edition for name, edition in editions.items() if name not in existing}
 
 
-def find_topic(client: Client, folder: Path, name: str) -> Election:
-    """Like `election_or_meeting`. What was removed is ANNULLED; a meeting, if it had invited."""
+def find_topic(client: Client, folder: Path, name: str) -> Vote:
+    """Return the vote that mail is about. It may be removed; a meeting, if it had invited."""
     try:
-        return election_or_meeting(client, name)
+        return look_up(client, name, meetings=True)
     except NotFound:
         with Store(folder, create=False) as store:
             removed = find_removed(client, store, name)
@@ -162,22 +164,15 @@ def find_topic(client: Client, folder: Path, name: str) -> Election:
             return removed
         if edition is None:
             raise
-    terms = edition.terms
-    return Election(
-        name=name,
-        meeting=name,
-        title=terms.title,
-        groups=terms.groups,
-        state=ELECTION_STATE_ANNULLED,
-        definition_hash=terms.meeting_id,
-    )
+    cancelled = Vote.of_meeting(name, edition.terms, MeetingState.ENDED)
+    return replace(cancelled, state=ElectionState.ANNULLED, is_removed=True)
 
 
-def kinds_for(meeting: Election) -> Sequence[Kind]:
+def kinds_for(meeting: Vote) -> Sequence[Kind]:
     """Return the kinds of mailing that suit a meeting from `find_topic`, the usual one first."""
-    if meeting.state == ELECTION_STATE_ANNULLED:
+    if meeting.is_annulled:
         return [Kind.CANCELLATION]
-    if meeting.state == ELECTION_STATE_CLOSED:
+    if meeting.state == ElectionState.CLOSED:
         return [Kind.RESULTS]
     return [Kind.INVITATION, Kind.CORRECTION, Kind.REMINDER]
 

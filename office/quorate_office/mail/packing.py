@@ -19,19 +19,18 @@ from datetime import tzinfo
 from pathlib import Path
 from typing import NamedTuple
 
-from quorate_client import Client, ElectionState, NotFound
-from quorate_office.letters.mailing import election_or_meeting
+from quorate_client import Client, NotFound
 from quorate_office.mail.deliveries import Batch, Kind
 from quorate_office.mail.ledger import only_sender
 from quorate_office.mail.marks import drop_marks, marked_elections
 from quorate_office.mail.queue import DAY_S, MailQueue
 from quorate_office.nominations.records import MAIL_PREFIX, read_calls
+from quorate_office.votes.lookup import look_up
 
 PACK_AFTER_S = 30 * DAY_S
 BOUNCE_WINDOW_S = 7 * DAY_S
 """Bounces are looked for this long after a batch began."""
 ROOM_FOR_SINGLES = 1000
-_UNENDED = frozenset({ElectionState.ANNOUNCED, ElectionState.OPEN})
 
 
 class _Ended(NamedTuple):
@@ -140,9 +139,9 @@ def _end_of(client: Client, folder: Path, name: str) -> float | None:
             if call.mail_name == name and deadline <= time.time():
                 return deadline
         return None
-    election = election_or_meeting(client, name)
-    if election.state in _UNENDED or election.held:
+    election = look_up(client, name, meetings=True)
+    if election.is_running or election.held:
         return None
     if election.meeting:
         return client.get_meeting(election.meeting).ended_us / 1e6
-    return election.end_time.ToMicroseconds() / 1e6
+    return election.ends_us / 1e6

@@ -8,7 +8,6 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from quorate_client import Client
-from quorate_office.election_sets import is_whole_set
 from quorate_office.letters.outcomes import ItemResult
 from quorate_office.letters.wording import Wording
 from quorate_office.roll.roll_copy import in_pages
@@ -84,15 +83,13 @@ def _members_with_ballot(
     return logins_of(client, electorate, represented).union(logins)
 
 
-def marked_for_paper(client: Client, election: Election) -> frozenset[str]:
-    """Return the login ids of those who vote on paper, in an election or in any part of a set."""
-    if not election.HasField("paper"):
-        return frozenset()
-    election_set = client.find_set(election.name) if is_whole_set(election) else None
+def marked_for_paper(client: Client, parts: Iterable[Election]) -> frozenset[str]:
+    """Return the login ids of those who vote on paper in any of these elections."""
     logins = set[str]()
-    for part in election_set.standing if election_set else [election]:
-        numbers = (mark.number for mark in client.list_paper_marks(part.name))
-        logins |= logins_of(client, part.electorate, numbers)
+    for part in parts:
+        if part.HasField("paper"):
+            numbers = (mark.number for mark in client.list_paper_marks(part.name))
+            logins |= logins_of(client, part.electorate, numbers)
     return frozenset(logins)
 
 

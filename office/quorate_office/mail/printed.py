@@ -14,7 +14,6 @@ from typing import NamedTuple
 
 from quorate_office.letters.recipients import printed_numbers
 from quorate_office.mail.annulment_mail import CANCELLATION_LETTERS
-from quorate_office.mail.identity import identity_of
 from quorate_office.mail.mailings import Mailings
 from quorate_office.mail.meeting_mail import MeetingMail
 from quorate_office.mail.packs import Packs
@@ -22,7 +21,7 @@ from quorate_office.mail.queue import Batch, Kind, State
 from quorate_office.store.database import Store
 from quorate_office.store.locks import retrying
 from quorate_office.store.schema.mail import CATEGORY_OF
-from quorate_proto.v1.election_pb2 import Election
+from quorate_office.votes.vote import Vote
 
 _NUMBERS_PER_ROW = 50_000  # in a shared store, a row must fit into one record of the cluster
 _UNREACHED = """SELECT number FROM (
@@ -74,25 +73,25 @@ class Printed(NamedTuple):
 
 
 def count_letters(
-    folder: Path, election: Election, invitation: Batch | None, *, signs_in: bool
+    folder: Path, election: Vote, invitation: Batch | None, *, signs_in: bool
 ) -> tuple[int, int]:
     """Return how many members have a letter, and how many whom the invitation missed lack one.
 
     With `signs_in`, a member who has an account needs none. Raises LocalError.
     """
     with Store(folder, create=False) as store:
-        printed = printed_numbers(store, election.name, identity_of(election))
+        printed = printed_numbers(store, election.name, election.identity.hex())
         unreached = _unreached(store, invitation, signs_in=signs_in) if invitation else set[int]()
     return len(printed), len(unreached - printed)
 
 
-def count_due_letters(folder: Path, meeting: Election, batch: Batch) -> int:
+def count_due_letters(folder: Path, meeting: Vote, batch: Batch) -> int:
     """Return how many members a meeting's later mail has missed, and no letter has told.
 
     Raises LocalError.
     """
     with Store(folder, create=False) as store:
-        printed = Mailings(store, meeting.name, meeting.definition_hash).printed(Kind(batch.kind))
+        printed = Mailings(store, meeting.name, meeting.identity).printed(Kind(batch.kind))
         return len(_unreached(store, batch, signs_in=False) - printed)
 
 

@@ -13,11 +13,11 @@ from quorate_common.address import is_local_url
 from quorate_common.messages import Message
 from quorate_common.sample_members import is_practice
 from quorate_office.letters.annulled import describe_annulled
+from quorate_office.letters.describing import election_from_cluster
 from quorate_office.letters.mailing import (
     LetterElection,
     Mailing,
     Recipients,
-    election_from_cluster,
     in_groups,
     is_set_up_in,
     parse_root_url,
@@ -28,10 +28,9 @@ from quorate_office.letters.news import News, NewsWriter
 from quorate_office.letters.render import has_room_for_words, write_folder, write_pages, write_table
 from quorate_office.letters.wording import Wording
 from quorate_office.mail.annulment_mail import require_invited
-from quorate_office.mail.audience import require_whole_set
+from quorate_office.mail.audience import require_own_mail
 from quorate_office.mail.compose import Words
 from quorate_office.mail.entries import address_book
-from quorate_office.mail.identity import identity_of
 from quorate_office.mail.mailer import Mailer
 from quorate_office.mail.meeting_mail import MeetingMail, find_meeting_mail, find_topic
 from quorate_office.mail.printed import Printed
@@ -280,15 +279,18 @@ def _find_subject(client: Client | None, codes: CodeList, order: Order) -> _Subj
     if topic.meeting == name:
         meeting = find_meeting_mail(Directory(client, codes), name, order.kind)
         return _Subject(
-            meeting.election, identity=identity_of(topic), meeting=meeting, readers=meeting.readers
+            meeting.election,
+            identity=topic.identity.hex(),
+            meeting=meeting,
+            readers=meeting.readers,
         )
     if order.kind == Kind.CANCELLATION and topic.annulled_because and not topic.meeting:
         invited = require_invited(Directory(client, codes), topic)
-        return _Subject(describe_annulled(topic), identity=identity_of(topic), readers=invited)
+        return _Subject(describe_annulled(topic), identity=topic.identity.hex(), readers=invited)
     _require_invitation(order)
-    require_whole_set(topic)
-    election, is_verified = election_from_cluster(client, name)
-    return _Subject(election, is_verified or is_set_up_in(folder, election), identity_of(topic))
+    require_own_mail(topic, order.kind)
+    election, is_verified = election_from_cluster(client, topic)
+    return _Subject(election, is_verified or is_set_up_in(folder, election), topic.identity.hex())
 
 
 def _require_invitation(order: Order) -> None:

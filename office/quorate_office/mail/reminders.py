@@ -17,9 +17,7 @@ from quorate_client import Client, ElectionState, Meeting, MeetingState, NotFoun
 from quorate_client.errors import local_error
 from quorate_client.validation import from_microseconds
 from quorate_common.messages import Message
-from quorate_office.election_sets import join_parts
-from quorate_office.letters.mailing import election_or_meeting
-from quorate_office.mail.audience import is_voting_over, require_whole_meeting, require_whole_set
+from quorate_office.mail.audience import is_voting_over, require_own_mail
 from quorate_office.mail.deliveries import SingleKind
 from quorate_office.mail.planner import Request
 from quorate_office.mail.planning import REMINDER_GAP_S
@@ -29,6 +27,7 @@ from quorate_office.mail.singles import Single, post
 from quorate_office.organisation.mail_account import SettingError
 from quorate_office.roll.cards import unended_meetings
 from quorate_office.store.locks import retrying
+from quorate_office.votes.lookup import look_up, running_votes
 
 MAX_REMINDERS = 10
 
@@ -52,14 +51,13 @@ class Reminders:
         self, client: Client, election: str, times: Collection[datetime], *, clear: bool = False
     ) -> None:
         """Schedule reminders, with `clear` instead of the others. Raises SettingError too."""
-        subject = election_or_meeting(client, election)
-        require_whole_meeting(subject)
-        require_whole_set(subject)
+        subject = look_up(client, election, meetings=True)
+        require_own_mail(subject, Kind.REMINDER)
         for due in times:
             if subject.meeting:
                 _check_meeting_reminder_time(due, client.get_meeting(election))
             else:
-                _check_reminder_time(due, subject.end_time.ToDatetime(UTC))
+                _check_reminder_time(due, subject.ends)
         added = {due.timestamp() for due in times}
         self._change_reminders(election, lambda scheduled: added if clear else scheduled | added)
 
@@ -120,11 +118,11 @@ def _drop_schedule(client: Client, queue: MailQueue, name: str) -> None:
     """Drop the reminders of an election that is over, and record one that was missed."""
     first_due = min((due for election, due in queue.reminders() if election == name), default=inf)
     try:
-        election = election_or_meeting(client, name)
+        election = look_up(client, name, meetings=True)
     except NotFound:
         was_missed = False
     else:  # if voting has ended early, its reminder was not needed
-        was_missed = bool(election.meeting) or first_due < election.end_time.ToSeconds()
+        was_missed = bool(election.meeting) or first_due < election.ends_us / 1e6
     with queue.store.transaction():
         queue.set_reminders(name, [])
         if was_missed:
@@ -171,8 +169,7 @@ def _is_under_way(queue: MailQueue, note: Note) -> bool:
 
 def _states(client: Client, names: Collection[str]) -> dict[str, int]:
     """Return the elections' states by name. A meeting counts as OPEN until it is due to begin."""
-    listed = client.list_elections(past_decisions=False)
-    elections = join_parts(client, (entry for entry in listed if entry.part_of in {"", *names}))
+    elections = running_votes(client)
     states: dict[str, int] = {
         election.name: ElectionState.CLOSED if is_voting_over(election) else election.state
         for election in elections

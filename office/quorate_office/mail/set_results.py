@@ -4,7 +4,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 
-from quorate_client import Client, ElectionSet, SealedElection
+from quorate_client import Client, SealedElection
 from quorate_counting.publishing.other_rounds import describe_rounds
 from quorate_counting.publishing.publication import Publication
 from quorate_office.i18n import Edge, format_time, translations
@@ -15,11 +15,10 @@ from quorate_office.letters.outcomes import describe_election
 from quorate_office.letters.wording import Wording
 from quorate_office.mail.participation import Participation, marked_for_paper
 from quorate_office.publishing import describe_sealed
-from quorate_office.results.parts import removed_names
 from quorate_office.roll.electorates.announced import Electorate
 from quorate_office.roll.links import checking_link
+from quorate_office.votes.vote import Vote
 from quorate_proto.signing.codes import derive_part_code
-from quorate_proto.v1.election_pb2 import Election
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,21 +30,17 @@ class PartResult:
         participation: who has voted in it.
     """
 
-    election: Election
+    election: Vote
     publication: Publication | None = None
     sealed: SealedElection | None = None
     codes: Mapping[str, str] = field(default_factory=dict[str, str], repr=False)
     participation: Participation = field(default_factory=Participation)
 
 
-def removed_parts(client: Client, election_set: ElectionSet) -> list[Election]:
+def removed_parts(client: Client, vote: Vote) -> list[PartResult]:
     """Return what the nodes know of the parts that were annulled before their first ballot."""
-    removals = [client.get_removal(name) for name in removed_names(election_set)]
-    return [
-        Election(title=removal.title, annulled_because=removal.annulled_because)
-        for removal in removals
-        if removal is not None
-    ]
+    removals = filter(None, map(client.get_removal, vote.removed_parts))
+    return [PartResult(Vote.of_removal(removal)) for removal in removals]
 
 
 def with_part_voters(
@@ -63,7 +58,7 @@ def with_part_voters(
             completed.append(result)
             continue
         participation = Participation(
-            voted=part.voted(), on_paper=marked_for_paper(client, result.election)
+            voted=part.voted(), on_paper=marked_for_paper(client, result.election.parts)
         )
         codes = {letter.name: letter.code for letter in part.letters(only)}
         completed.append(replace(result, codes=codes, participation=participation))
@@ -128,7 +123,7 @@ class SetResultWriter:
         for result in self._results:
             election = result.election
             code = result.codes.get(login)
-            if election.sealed and code:
-                part_code = derive_part_code(code, election.electorate)
-                link = checking_link(link, part_code, election.sealed)
+            if election.is_sealed and code:
+                part_code = derive_part_code(code, election.leading.electorate)
+                link = checking_link(link, part_code, election.identity)
         return link

@@ -4,14 +4,14 @@ from collections.abc import Iterable, Sequence
 from pathlib import Path
 
 from quorate_office import sharing
-from quorate_office.mail.identity import batches_about, identity_of
+from quorate_office.mail.identity import batches_about
 from quorate_office.mail.ledger import LEASE, QUEUE_FOLDER
 from quorate_office.mail.locking import sender_lock
 from quorate_office.mail.planner import Plan
 from quorate_office.mail.planning import failed_addresses, stalled_addresses
 from quorate_office.mail.queue import Batch, Delivery, Listing, MailQueue, Search, State
 from quorate_office.roll.codes_file import Letter
-from quorate_proto.v1.election_pb2 import ELECTION_STATE_ANNULLED, Election
+from quorate_office.votes.vote import Vote
 
 
 class Tracking:
@@ -19,21 +19,20 @@ class Tracking:
 
     _folder: Path
 
-    def batches(self, election: Election | str | None = None) -> list[Batch]:
+    def batches(self, election: Vote | str | None = None) -> list[Batch]:
         """Return the batches of one election or of all, oldest first.
 
         Given a whole election, it leaves out those of an earlier one with the same name.
         """
-        name = election.name if isinstance(election, Election) else election
+        name = election.name if isinstance(election, Vote) else election
         with MailQueue.open(self._folder, create=False) as queue:
             is_abandoned = self._is_abandoned(queue, name)
             batches = queue.batches(name)
         for batch in batches:
             if is_abandoned and State.SENDING in batch.counts:
                 batch.counts[State.UNKNOWN] += batch.counts.pop(State.SENDING)
-        if isinstance(election, Election):
-            is_annulled = election.state == ELECTION_STATE_ANNULLED
-            return batches_about(batches, identity_of(election), is_annulled=is_annulled)
+        if isinstance(election, Vote):
+            return batches_about(batches, election.identity.hex(), is_annulled=election.is_annulled)
         return batches
 
     def all_batches(self, election: str) -> list[Batch]:

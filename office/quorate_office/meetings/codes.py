@@ -38,6 +38,7 @@ from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.electorates.announced import Electorate, Replaced
 from quorate_office.roll.electorates.secret import delete_secrets, make_secret
 from quorate_office.roll.shares.units import with_unit_of
+from quorate_office.votes.vote import Vote
 from quorate_record.meetings import MeetingTerms
 
 log = logging.getLogger(__name__)
@@ -117,8 +118,9 @@ def replace_code(
     codes = directory.codes
     name = member.display_name
     require_entry(directory, meeting, member)
+    vote = Vote.of_meeting(meeting.name, meeting.terms, meeting.state)
     new_code = corrections.replace_code(
-        client, codes, meeting.name, member.login_id, email=email or None, everywhere=everywhere
+        client, codes, vote, member.login_id, email=email or None, everywhere=everywhere
     )
     follow_meeting(client, directory.store.folder)
     if new_code.here.outcome == Replaced.OWN_KEYS:

@@ -19,6 +19,7 @@ from quorate_office.meetings.chairing import delete_meeting, end_meeting
 from quorate_office.meetings.changes import change_meeting, create_meeting
 from quorate_office.roll.credentials import CODES_FILE, codes_in, open_codes
 from quorate_office.terms import Chosen
+from quorate_office.votes.lookup import look_up
 from quorate_record.meetings import ID_BYTES, MeetingTerms, VoteDraft
 
 _REHEARSAL_NAME = re.compile(r"rehearsal-[0-9a-f]{6}")
@@ -99,5 +100,5 @@ def _break_off(client: Client, folder: Path, meeting: Meeting) -> None:
         return
     for vote in meeting.votes:
         if vote.state in {VoteState.OPEN, VoteState.CLOSED}:
-            manage.annul(client, folder, vote.name, "Practice")
+            manage.annul(client, folder, look_up(client, vote.name), "Practice")
     end_meeting(client, folder, codes_in(folder), meeting.name, force=True)

@@ -48,6 +48,7 @@ from quorate_office.roll.credentials import CodeList
 from quorate_office.sealed import actions
 from quorate_office.terms import require_vote_weighting
 from quorate_office.votes.agenda_numbers import vote_numbers
+from quorate_office.votes.lookup import look_up, look_up_or_none
 from quorate_record.meetings import VoteDraft
 
 MAX_TITLE_CHARS = 120
@@ -281,8 +282,9 @@ def close_vote(
         raise _still_opening(vote)
     if vote.state != VoteState.OPEN:
         return
-    require_accepted(doubt_about_closing(client, vote.name), accepts)
-    result = manage.close(client, vote.name, despite_objection=True)
+    closing = look_up(client, vote.name, as_officer=True)
+    require_accepted(doubt_about_closing(client, closing), accepts)
+    result = manage.close(client, closing, despite_objection=True)
     if result.outcome != ActionOutcome.ELECTION_CLOSED:
         require(result)
     if folder is not None:
@@ -293,7 +295,10 @@ def annul_vote(
     client: Client, folder: Path, name: str, reason: str, *, is_replaced: bool = False
 ) -> None:
     """Annul a vote. A plain one without ballots is prepared again. Raises MeetingRefused."""
-    result = manage.annul(client, folder, name, reason.strip()).act
+    vote = look_up_or_none(client, name)
+    result = ActionResult(ActionOutcome.ELECTION_NOT_FOUND)
+    if vote is not None:
+        result = manage.annul(client, folder, vote, reason.strip()).act
     if result.outcome != ActionOutcome.ELECTION_ANNULLED:
         require(result)
     if not is_replaced:  # or its instructions count for the show of hands

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, field, replace
-from datetime import UTC, timedelta
+from datetime import timedelta
 from functools import partial
 from typing import cast
 
@@ -21,7 +21,6 @@ from quorate_client.files.io import read_toml
 from quorate_common.messages import message_of
 from quorate_counting.definition import Definition, DefinitionError
 from quorate_counting.questions import Question, attachments_of
-from quorate_office.election_sets import election_or_set, find_whole, require_announced
 from quorate_office.election_toml import (
     ElectionFileError,
     Table,
@@ -44,6 +43,9 @@ from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.store.documents import Documents
 from quorate_office.store.schema.documents import ELECTION_FILES, MAX_ELECTION_FILE_BYTES
 from quorate_office.terms import of_draft
+from quorate_office.votes.lookup import look_up, look_up_or_none, read_details
+from quorate_office.votes.steps import require_announced
+from quorate_office.votes.vote import Vote
 
 KEPT_AFTER_REMOVAL = timedelta(days=30)
 """An election that is annulled before its first ballot is removed, and usually held again."""
@@ -113,7 +115,7 @@ def read_ballot(directory: Directory, source: Source, election: str = "") -> Bal
     setup, written = load_setup(directory.store.folder, source.name)
     if setup.definition() and drafting.election_or_empty(directory.client, written.name).name:
         return _read_announced(directory, written.name)
-    if written.is_set and find_whole(directory.client, written.name):
+    if written.is_set and look_up_or_none(directory.client, written.name):
         return _read_announced(directory, written.name, written)
     return _of_draft(
         written,
@@ -128,26 +130,24 @@ def _read_announced(
     """Return the ballot of an election or a set. `set_draft` also has the parts that it lacks."""
     client = directory.client
     try:
-        election = election_or_set(client, name)
+        vote = look_up(client, name, removed=True)
     except NotFound:
-        return _read_removed(client, name)
-    if election.HasField("delete_time"):
         return None
-    written = set_draft or _read_election(client, name)
-    is_annulled = bool(election.annulled_because)
-    return replace(_of_draft(written, (), None), is_settled=True, is_annulled=is_annulled)
+    if vote.is_removed:
+        return _of_removed(client, vote)
+    if vote.is_deleted:
+        return None
+    written = set_draft or _read_election(client, vote)
+    return replace(_of_draft(written, (), None), is_settled=True, is_annulled=vote.is_annulled)
 
 
-def _read_removed(client: Client, name: str) -> Ballot | None:
+def _of_removed(client: Client, vote: Vote) -> Ballot | None:
     """Return what is left of an election that was recently annulled before its first ballot."""
-    removal = client.get_removal(name)
-    if removal is None or removal.is_meeting:
-        return None
-    if client.cluster_clock() - removal.remove_time.ToDatetime(UTC) >= KEPT_AFTER_REMOVAL:
+    if client.cluster_clock() - vote.ends >= KEPT_AFTER_REMOVAL:
         return None
     return Ballot(
-        election=name,
-        title=removal.title,
+        election=vote.name,
+        title=vote.title,
         questions={},
         groups=(),
         is_settled=True,
@@ -156,14 +156,11 @@ def _read_removed(client: Client, name: str) -> Ballot | None:
     )
 
 
-def _read_election(client: Client, name: str) -> WrittenElection:
-    election_set = find_whole(client, name)
-    if election_set is None:
-        return WrittenElection(name, client.get_election_details(name, as_officer=True).definition)
-    parts = [client.get_election_details(part.name).definition for part in election_set.parts]
-    if not parts:  # its announcement is interrupted
-        require_announced(election_set)
-    return replace(join_definitions(election_set.terms.title, parts), name=name)
+def _read_election(client: Client, vote: Vote) -> WrittenElection:
+    if not vote.parts:
+        require_announced(vote)
+    parts = [read_details(client, vote, part).definition for part in vote.parts]
+    return replace(join_definitions(vote.title, parts), name=vote.name)
 
 
 def _read_draft(directory: Directory, name: str) -> Ballot | None:

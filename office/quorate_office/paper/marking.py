@@ -36,15 +36,16 @@ from quorate_client.errors import local_error
 from quorate_client.validation import from_microseconds
 from quorate_common.messages import Message, message_of
 from quorate_counting.display import quoted
-from quorate_office.election_sets import about_part, is_blocked_in_set
 from quorate_office.elections.corrections import find_login, require_electorate
 from quorate_office.meetings import members as meeting_members
 from quorate_office.paper.poll import Poll, unexpected
 from quorate_office.refusal import Refused
 from quorate_office.roll.directory import Directory
+from quorate_office.roll.electorates.announced import is_blocked_in
 from quorate_office.roll.electorates.secret import SECRET_BYTES
 from quorate_office.roll.roll_copy import in_pages
 from quorate_office.store.locks import retrying
+from quorate_office.votes.steps import about_part
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_proto.signing.confusables import name_key
 from quorate_proto.signing.encoding import tag, u64
@@ -186,8 +187,7 @@ def find(poll: Poll, text: str) -> Person:
     if is_scanned(text):
         return scanned(poll, text)
     try:
-        name = poll.election.meeting or poll.name
-        login = find_login(require_electorate(poll.client, poll.codes, name), text)
+        login = find_login(require_electorate(poll.client, poll.codes, poll.vote), text)
     except NotFound:
         digits = text.replace("-", "")  # the number on a slip
         people = by_members(poll, [int(digits)]) if _NUMBER.fullmatch(digits) else []
@@ -435,7 +435,7 @@ def _named_entries(poll: Poll, logins: Iterable[str] | None) -> Collection[Voter
         election = counted.election
         for names in pages:
             for entry in poll.client.list_entries(election.electorate, names=names):
-                if election.part_of and is_blocked_in_set(entry):
+                if is_blocked_in(election, entry):
                     continue
                 if earlier := entries.get(entry.name):  # a ballot by heads has the weight 1
                     entry.weight = max(entry.weight, earlier.weight)

@@ -20,7 +20,6 @@ from quorate_client.validation import from_microseconds
 from quorate_counting.publishing.sentences import Translate
 from quorate_office.accounts.store import AccountStore
 from quorate_office.i18n import Edge, translations
-from quorate_office.letters.mailing import election_or_meeting
 from quorate_office.mail import Mailer
 from quorate_office.mail.deliveries import Delivery, SingleKind
 from quorate_office.mail.dispatch import Source
@@ -36,6 +35,7 @@ from quorate_office.relay.turn_mail import compose_note
 from quorate_office.roll.credentials import open_codes
 from quorate_office.roll.languages import language_of
 from quorate_office.store.locks import retrying
+from quorate_office.votes.lookup import look_up_or_none
 from quorate_proto.v1.office_pb2 import PaperMark
 
 LAST_CALL_S = 2 * 86_400
@@ -68,7 +68,7 @@ class _Mark(NamedTuple):
 
 def mail_topic(poll: Poll) -> str:
     """Return the name under which the queue has a poll's mail: its meeting's, set's or own."""
-    return poll.election.meeting or poll.election.part_of or poll.name
+    return poll.vote.whole
 
 
 def post_due(poll: Poll, mailer: Mailer, *, to_officer: bool = False) -> None:
@@ -122,7 +122,7 @@ def _member_mails(poll: Poll, marks: Sequence[PaperMark]) -> dict[int, Single]:
         meeting = poll.client.get_meeting(poll.election.meeting)
         members -= marking.marked_earlier(poll, meeting.votes)
     people = {person.member: person for person in marking.by_members(poll, members)}
-    marked_parts = _marked_parts(poll, people.values()) if poll.election.part_of else {}
+    marked_parts = {} if is_meeting else _marked_parts(poll, people.values())
     holders = marking.proxy_holders(poll)
     exposed_weights = dict[str, list[int]]()
 
@@ -157,10 +157,8 @@ def mark_mails(client: Client, mailer: Mailer, topic: str) -> Source:
 
     @cache
     def title_of(name: str) -> str:
-        try:
-            return election_or_meeting(client, name).title or name
-        except NotFound:
-            return name
+        vote = look_up_or_none(client, name, meetings=True)
+        return vote.title if vote else name
 
     def compose(delivery: Delivery) -> Mail:
         mark = _Mark(*json.loads(delivery.code_hash))
@@ -180,10 +178,8 @@ def mark_mails(client: Client, mailer: Mailer, topic: str) -> Source:
 
 
 def _groups_of(client: Client, topic: str) -> Sequence[str]:
-    try:
-        return election_or_meeting(client, topic).groups
-    except NotFound:
-        return ()
+    vote = look_up_or_none(client, topic, meetings=True)
+    return vote.groups if vote else ()
 
 
 def _holder_name(client: Client, meeting: str, holder: int) -> str:
@@ -221,9 +217,9 @@ def _officers_key(poll: Poll, number: int) -> str:
 
 
 def _marked_parts(part: Poll, people: Iterable[marking.Person]) -> dict[str, list[Poll]]:
-    """Return the parts of a set in which each of these members is marked, by login id."""
+    """Return the parts in which each of these members is marked, by login id."""
     whole = Poll.whole(part.client, part.codes, part.name)
-    numbers = {mark.number for other in whole.parts for mark in other.marks}
+    numbers = {mark.number for other in whole.counted_polls for mark in other.marks}
     return {
         login: [other for other, person in ballots if person.number in numbers]
         for login, ballots in marking.ballots_of(whole, people).items()
@@ -231,8 +227,7 @@ def _marked_parts(part: Poll, people: Iterable[marking.Person]) -> dict[str, lis
 
 
 def _is_later_part(poll: Poll) -> bool:
-    election_set = poll.client.find_set(poll.name) if poll.election.part_of else None
-    return election_set is not None and election_set.standing[0].name != poll.name
+    return poll.vote.with_siblings.standing[0].name != poll.name
 
 
 def _officers_mails(poll: Poll) -> list[int]:

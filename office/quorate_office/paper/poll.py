@@ -9,7 +9,7 @@ from typing import Self
 from quorate_client import (
     ActionOutcome,
     Client,
-    ElectionSet,
+    ElectionDetails,
     ElectionState,
     EntitledSet,
     LocalError,
@@ -23,7 +23,6 @@ from quorate_counting.display import quoted
 from quorate_counting.publishing.sentences import display_names
 from quorate_counting.questions import Question
 from quorate_counting.shares import WeightUnit
-from quorate_office.election_sets import find_set, require_announced
 from quorate_office.i18n import translations
 from quorate_office.mail.participation import marked_for_paper
 from quorate_office.organisation.settings import Organisation
@@ -34,6 +33,9 @@ from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.electorates.secret import require_secret
 from quorate_office.roll.roll_copy import in_pages
 from quorate_office.store.database import Store
+from quorate_office.votes.lookup import look_up, read_details, read_sealed
+from quorate_office.votes.steps import require_announced
+from quorate_office.votes.vote import Vote
 from quorate_proto.v1.election_pb2 import ELECTION_STATE_ANNOUNCED, Election
 from quorate_proto.v1.office_pb2 import PaperMark
 from quorate_record.formats.definition import Definition as SealedDefinition
@@ -46,65 +48,92 @@ class Poll:
     Attributes:
         client: an officer's client.
         codes: the officer's code list, whose store has the count.
-        election: with the numbers that officers see. A meeting's unopened vote is ANNOUNCED.
+        vote: with the numbers that officers see. A meeting's unopened vote is ANNOUNCED.
         definition: its questions and rules.
         sealed: its sealed definition, if its ballots are sealed.
         parts: those that stand, if it is a whole set. `definition` is then the first one's. Members
             are marked in a set, and papers are counted in its parts.
+        marked: how many members are marked for any of their ballots.
     """
 
     client: Client = field(repr=False)
     codes: CodeList = field(repr=False)
-    election: Election
+    vote: Vote
     definition: Definition
     sealed: SealedDefinition | None = None
     parts: Sequence["Poll"] = ()
+    marked: int = 0
 
     @classmethod
     def of(cls, client: Client, codes: CodeList, name: str) -> Self:
-        """Read an election or a vote. Raises NotFound, and Refused unless it allows paper."""
+        """Like `read`, for a poll whose papers are counted. Raises Refused for a whole set."""
+        poll = cls.read(client, codes, name)
+        if poll.parts:
+            names = ", ".join(quoted(part.name) for part in poll.parts)
+            text = f"each ballot's papers are counted by themselves; name one of these: {names}"
+            raise Refused("PART_OF_SET", Message(text, code="paper-of-set", names=names))
+        return poll
+
+    @classmethod
+    def read(cls, client: Client, codes: CodeList, name: str, *, whole: bool = False) -> Self:
+        """Read an election, a set or a vote. Raises NotFound, and Refused unless it allows paper.
+
+        With `whole`, the name of a part gives its set.
+        """
         try:
-            details = client.get_election_details(name, as_officer=True)
+            vote = look_up(client, name, as_officer=True)
         except NotFound:
-            if election_set := client.find_set(name):
-                raise _counted_by_part(election_set) from None
             unopened = _find_unopened_vote(client, name)
             if unopened is None:
                 raise
-            election, definition = unopened
-        else:
-            election = details.election
-            definition = details.definition
-        if not (election.HasField("paper") or definition.paper_s):
+            vote = unopened
+        if whole:
+            vote = vote.with_siblings
+        require_announced(vote)
+        polls = [cls._of_part(client, codes, vote, part) for part in vote.standing]
+        if not vote.is_set:
+            return polls[0]
+        weighted = [poll for poll in polls if poll.uses_weights]
+        marked = len(marked_for_paper(client, vote.standing))
+        return replace((weighted or polls)[0], vote=vote, parts=polls, marked=marked)
+
+    @classmethod
+    def _of_part(cls, client: Client, codes: CodeList, vote: Vote, election: Election) -> Self:
+        details = read_details(client, vote, election)
+        name = election.name
+        if not (election.HasField("paper") or details.definition.paper_s):
             problem = f"{name} takes no paper ballots; they must be allowed before voting opens"
             raise Refused("NO_PAPER", Message(problem, code="paper-not-allowed", name=name))
-        sealed = client.get_sealed_election(name, e=election.sealed) if election.sealed else None
+        title = election.title or details.definition.title
+        sealed = read_sealed(client, election)
         if sealed and election.meeting:  # its sealed definition has only its name for a title
-            vote = client.get_meeting(election.meeting).vote(name)
-            if vote:
-                election.title = vote.draft.title
-        return cls(client, codes, election, definition, sealed.definition if sealed else None)
+            item = client.get_meeting(election.meeting).vote(name)
+            title = item.draft.title if item else title
+        part = replace(
+            Vote.of_election(election), title=title, details=details, election_set=vote.election_set
+        )
+        return cls(
+            client,
+            codes,
+            part,
+            details.definition,
+            sealed.definition if sealed else None,
+            marked=election.paper.marks,
+        )
 
     @classmethod
     def whole(cls, client: Client, codes: CodeList, name: str) -> Self:
-        """Like `of`, but the name of a set or of any of its parts gives the whole set."""
-        election_set = find_set(client, name)
-        if election_set is None:
-            return cls.of(client, codes, name)
-        require_announced(election_set)
-        elections = election_set.standing or election_set.parts
-        parts = [cls.of(client, codes, election.name) for election in elections]
-        whole = election_set.as_election()
-        whole.paper.marks = len(marked_for_paper(client, whole))
-        whole.paper.ballots = whole.paper.marks  # each part says whether papers are missing
-        weighted = [part for part in parts if part.uses_weights]
-        typical = (weighted or parts)[0]
-        return cls(client, codes, whole, typical.definition, typical.sealed, parts)
+        """Like `read`, but the name of any part of a set gives the whole set."""
+        return cls.read(client, codes, name, whole=True)
 
     def again(self) -> Self:
         """Read the poll from the cluster again."""
-        read = self.whole if self.parts else self.of
-        return read(self.client, self.codes, self.name)
+        return self.read(self.client, self.codes, self.name)
+
+    @property
+    def election(self) -> Election:
+        """The election whose papers are counted. Of a set, it is the least advanced part."""
+        return self.vote.leading
 
     @property
     def counted_polls(self) -> Sequence["Poll"]:
@@ -114,12 +143,12 @@ class Poll:
     @property
     def name(self) -> str:
         """The name of the election or the vote."""
-        return self.election.name
+        return self.vote.name
 
     @property
     def title(self) -> str:
         """The title that members see."""
-        return self.election.title or self.definition.title
+        return self.vote.title
 
     @property
     def subject(self) -> bytes:
@@ -154,7 +183,7 @@ class Poll:
     @property
     def is_awaited(self) -> bool:
         """Whether online voting is over, and the count waits for the papers."""
-        return self.election.paper.awaited
+        return self.vote.paper.awaited
 
     @property
     def is_marking(self) -> bool:
@@ -214,7 +243,7 @@ class Poll:
 
     def withdrawn(self, question: str) -> tuple[int, ...]:
         """Return the candidates who have withdrawn from the question with this id."""
-        withdrawn = self.election.withdrawn
+        withdrawn = self.vote.withdrawn
         return tuple(withdrawn[question].choices) if question in withdrawn else ()
 
     def secret(self) -> bytes:
@@ -248,12 +277,6 @@ class Poll:
                 return Refused("ELECTION_CLOSED", text)
 
 
-def _counted_by_part(election_set: ElectionSet) -> Refused:
-    names = ", ".join(quoted(part.name) for part in election_set.standing)
-    text = f"each ballot's papers are counted by themselves; name one of these: {names}"
-    return Refused("PART_OF_SET", Message(text, code="paper-of-set", names=names))
-
-
 def unexpected(outcome: ActionOutcome | str, because: str = "") -> LocalError:
     """Return the error for a refusal by the cluster that has no wording of its own."""
     name = outcome.name if isinstance(outcome, ActionOutcome) else outcome
@@ -262,7 +285,7 @@ def unexpected(outcome: ActionOutcome | str, because: str = "") -> LocalError:
     return local_error(text, code="paper-refused", reason=reason)
 
 
-def _find_unopened_vote(client: Client, name: str) -> tuple[Election, Definition] | None:
+def _find_unopened_vote(client: Client, name: str) -> Vote | None:
     """Find a vote on some meeting's agenda. It is no election until the chair opens it."""
     for listed in client.list_meetings():
         if listed.state == MeetingState.ENDED:
@@ -279,5 +302,7 @@ def _find_unopened_vote(client: Client, name: str) -> tuple[Election, Definition
                 electorate=meeting.terms.meeting_id,
                 state=ELECTION_STATE_ANNOUNCED,
             )
-            return election, vote.draft.definition(meeting.terms, 0)
+            definition = vote.draft.definition(meeting.terms, 0)
+            details = ElectionDetails(election, definition, client.cluster_clock())
+            return replace(Vote.of_election(election), details=details)
     return None

@@ -25,7 +25,7 @@ from quorate_office.roll.directory import Member
 from quorate_office.roll.electorates.upkeep import Renewals
 from quorate_office.roll.languages import set_language
 from quorate_office.roll.latecomers import kept_ballots
-from quorate_proto.v1.election_pb2 import Election
+from quorate_office.votes.vote import Vote
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -75,7 +75,7 @@ class RemovedMember:
     """A member as they were before their removal."""
 
     member: Member
-    kept_in: Sequence[Election]
+    kept_in: Sequence[Vote]
     """The elections whose voters are already fixed, so that the member can still vote."""
 
 

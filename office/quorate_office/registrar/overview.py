@@ -8,24 +8,20 @@ from pathlib import Path
 from quorate_client import Client
 from quorate_common import sample_members
 from quorate_office import sign_in
-from quorate_office.election_sets import join_parts
 from quorate_office.roll.accounts import account_of, exported_accounts, has_accounts
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_table import roll_as_csv
 from quorate_office.roll.directory import Counts, Directory, Member
 from quorate_office.roll.languages import has_languages, language_of, own_languages
-from quorate_office.roll.latecomers import (
-    CURRENT_STATES,
-    Latecomers,
-    find_latecomers,
-    kept_ballots,
-)
+from quorate_office.roll.latecomers import Latecomers, find_latecomers, kept_ballots
 from quorate_office.roll.members import get_member
 from quorate_office.roll.plan import DEFAULT_GROUP
 from quorate_office.roll.shares.reading import Scale
 from quorate_office.roll.shares.units import settled_unit, weight_unit
 from quorate_office.roll.voter_counts import list_scale
 from quorate_office.sealed.freezes import planned_ends
+from quorate_office.votes.lookup import as_votes
+from quorate_office.votes.vote import RUNNING, Vote
 from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.roll_pb2 import Voter
 
@@ -57,13 +53,13 @@ class MemberDetails:
     """The account that they have signed in with, or that an officer has linked to them."""
     scale: Scale | None
     """The scale of all weights, if this member's is more than one plain vote."""
-    elections: Sequence[Election]
+    elections: Sequence[Vote]
     """The elections of their group in which they can vote."""
     latecomers: Sequence[Latecomers]
     """The elections of their group that fixed their voters without them."""
-    kept_after_removal: Sequence[Election]
+    kept_after_removal: Sequence[Vote]
     """The elections in which they would keep a ballot if they were removed."""
-    kept_from_former_group: Sequence[Election]
+    kept_from_former_group: Sequence[Vote]
     """The elections of other groups in which they still have a ballot."""
 
 
@@ -103,10 +99,10 @@ def member_overview(client: Client, codes: CodeList, folder: Path, login: str) -
     of_their_group = [
         election
         for election in all_elections
-        if election.state in CURRENT_STATES and member.group in election.groups
+        if election.state in RUNNING and member.group in election.groups
     ]
     elections = [
-        election for election in join_parts(client, of_their_group) if election.name not in missed
+        election for election in as_votes(client, of_their_group) if election.name not in missed
     ]
     details = MemberDetails(
         member=member,
@@ -161,7 +157,7 @@ def _last_freeze_end(
     ends = [
         election.end_time.ToDatetime()
         for election in elections
-        if election.sealed and not election.electorate and election.state in CURRENT_STATES
+        if election.sealed and not election.electorate and election.state in RUNNING
     ]
     # A sealed election freezes the roll during its setup, before it is announced.
     announced = {election.name for election in elections}

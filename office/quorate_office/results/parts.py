@@ -1,33 +1,25 @@
-"""The results of a set of elections, part by part, and their one certificate."""
+"""The results of a vote, part by part, and their one certificate."""
 
 from collections.abc import Sequence
 
-from quorate_client import Client, ElectionSet
+from quorate_client import Client
 from quorate_counting.publishing.certificate import AnnulledPart, Certificate, set_certificate
 from quorate_counting.publishing.sentences import Translate
-from quorate_proto.v1.election_pb2 import Election, Removal
+from quorate_office.votes.vote import Vote
+from quorate_proto.v1.election_pb2 import Removal
 from quorate_record.formats.definition import format_fingerprint
 
 
-def list_parts(client: Client, election_set: ElectionSet) -> list[str | AnnulledPart]:
-    """Return the set's parts in order: the name of each that stands, or else its reason."""
-    removals = {name: client.get_removal(name) for name in removed_names(election_set)}
-    return describe_parts(election_set, removals)
+def list_parts(client: Client, vote: Vote) -> list[str | AnnulledPart]:
+    """Return a vote's parts in order: the name of each that stands, or else its reason."""
+    return describe_parts(vote, {name: client.get_removal(name) for name in vote.removed_parts})
 
 
-def removed_names(election_set: ElectionSet) -> list[str]:
-    """Return the parts that were annulled before their first ballot, and so are no elections."""
-    known = {part.name for part in election_set.parts}.union(election_set.unannounced)
-    return [part.name for part in election_set.terms.parts if part.name not in known]
-
-
-def describe_parts(
-    election_set: ElectionSet, removals: dict[str, Removal | None]
-) -> list[str | AnnulledPart]:
-    """Like `list_parts`, with what the nodes still know of the `removed_names`."""
-    by_name: dict[str, Election] = {part.name: part for part in election_set.parts}
+def describe_parts(vote: Vote, removals: dict[str, Removal | None]) -> list[str | AnnulledPart]:
+    """Like `list_parts`, with what the nodes still know of the removed parts."""
+    by_name = {part.name: part for part in vote.parts}
     parts = list[str | AnnulledPart]()
-    for name in (part.name for part in election_set.terms.parts):
+    for name in vote.part_names:
         if name in removals:
             removal = removals[name] or Removal(title=name)
             parts.append(AnnulledPart(removal.title, removal.annulled_because))
@@ -38,10 +30,11 @@ def describe_parts(
     return parts
 
 
-def certificate_of_set(
-    election_set: ElectionSet, parts: Sequence[Certificate | AnnulledPart], gettext: Translate
+def join_certificates(
+    vote: Vote, parts: Sequence[Certificate | AnnulledPart], gettext: Translate
 ) -> Certificate:
-    """Join the certificates of a set's parts. At least one of them has a result."""
-    terms = election_set.terms
-    fingerprint = format_fingerprint(terms.hash) if terms.is_sealed else ""
-    return set_certificate(election_set.name, terms.title, fingerprint, parts, gettext)
+    """Return one certificate for a vote's parts. At least one of them has a result."""
+    if not vote.is_set and isinstance(parts[0], Certificate):
+        return parts[0]
+    fingerprint = format_fingerprint(vote.identity) if vote.is_sealed else ""
+    return set_certificate(vote.name, vote.title, fingerprint, parts, gettext)

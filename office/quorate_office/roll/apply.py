@@ -32,7 +32,6 @@ from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.entries import Entry
 from quorate_office.roll.former_names import keep_for_meetings
-from quorate_office.roll.latecomers import CURRENT_STATES
 from quorate_office.roll.plan import Plan
 from quorate_office.roll.roll_copy import (
     CodeState,
@@ -43,6 +42,7 @@ from quorate_office.roll.roll_copy import (
     voters_by_number,
 )
 from quorate_office.roll.stored_codes import Intent
+from quorate_office.votes.vote import RUNNING
 from quorate_proto.signing.codes import derive_seeds
 from quorate_proto.signing.roll import Add, Change, Reissue, Remove, hash_name
 from quorate_proto.v1.election_pb2 import Election
@@ -441,7 +441,7 @@ def _removal_times(client: Client) -> dict[int, datetime]:
 
 def _unfinished_elections(client: Client) -> Iterator[Election]:
     for election in client.list_elections(page_size=_PAGE_SIZE, past_decisions=False):
-        if election.state in CURRENT_STATES or election.paper.awaited:
+        if election.state in RUNNING or election.paper.awaited:
             yield election
 
 

@@ -19,7 +19,7 @@ from quorate_office.roll.electorates.secret import find_secret
 from quorate_office.roll.electorates.sets import whole_electorate
 from quorate_office.roll.electorates.upkeep import replace_lasting
 from quorate_office.roll.intents import changing
-from quorate_office.roll.latecomers import CURRENT_STATES
+from quorate_office.votes.vote import RUNNING
 from quorate_proto.v1.roll_pb2 import Voter
 
 _PAGE_SIZE = 1000
@@ -42,7 +42,7 @@ def check_renewal(client: Client, election: str, groups: Collection[str]) -> Non
             raise _in_the_way(meeting.name)
     for other in client.list_elections(page_size=_PAGE_SIZE, past_decisions=False):
         may_share_voters = other.named_voters or not set(other.groups).isdisjoint(groups)
-        if other.state not in CURRENT_STATES or not may_share_voters:
+        if other.state not in RUNNING or not may_share_voters:
             continue
         if other.name in unaffected or other.meeting in unaffected:
             continue
@@ -109,7 +109,7 @@ def _turnouts_with_lasting_codes(client: Client, other_electorates: set[bytes]) 
     """Return who has voted in each current election. Raises LocalError if one freezes the roll."""
     turnouts = list[_Turnout]()
     for election in client.list_elections(page_size=_PAGE_SIZE, past_decisions=False):
-        if election.state not in CURRENT_STATES or election.electorate in other_electorates:
+        if election.state not in RUNNING or election.electorate in other_electorates:
             continue
         if election.sealed and not election.electorate:
             problem = (

@@ -1,23 +1,20 @@
-"""Naming, saving and finding the files of sealed elections and sets in an officer's folder."""
+"""Naming, saving and loading the files of sealed elections and sets in an officer's folder."""
 
 import re
-from collections.abc import Collection, Iterable, Sequence
 from pathlib import Path
 
 import tomli_w
 
-from quorate_client import LocalError, WrittenElection, validation
+from quorate_client import WrittenElection, validation
 from quorate_client.errors import local_error
 from quorate_client.files.io import read_file, read_toml
-from quorate_office.election_toml import ACCESS_FIELDS, SEALED_FIELDS, Table, read_election_file
+from quorate_office.election_toml import ACCESS_FIELDS, SEALED_FIELDS, Table
 from quorate_office.sealed.setup_folder import SetupFolder, put_document
 from quorate_office.store.schema.documents import MAX_ELECTION_FILE_BYTES
+from quorate_office.votes.draft_files import FILE_SUFFIX
 from quorate_proto.signing.encoding import digest
-from quorate_proto.v1.election_pb2 import Election
 from quorate_record.trustees.files import MAX_BYTES, Accepted, Checked, PublicKeys
 
-MAX_FILES = 100
-FILE_SUFFIX = ".toml"
 MAX_NAME_CHARS = 60
 _RESERVED_NAMES = {"cluster", "organisation", "web"}
 """The names of settings files that may be in the same folder."""
@@ -73,30 +70,6 @@ def _settings_to_keep(setup: SetupFolder, new_table: Table) -> Table:
     return {key: old_table[key] for key in keys if key in old_table}
 
 
-def unannounced_elections(folder: Path, announced: Collection[str]) -> Sequence[tuple[str, str]]:
-    """Return the file and the name of each sealed election or set that is not announced yet."""
-    return [(file, written.name) for file, written in unannounced_files(folder, announced).items()]
-
-
-def unannounced_files(folder: Path, announced: Collection[str]) -> dict[str, WrittenElection]:
-    """Like `unannounced_elections`, with each file's whole election."""
-    elections = dict[str, WrittenElection]()
-    for path in sorted(folder.glob(f"*{FILE_SUFFIX}"))[:MAX_FILES]:
-        try:
-            written = read_election_file(path)
-        except LocalError:
-            continue  # not an election file, or being edited
-        has_file = written.sealed is not None or written.is_set
-        if has_file and written.name not in announced:
-            elections[path.name] = written
-    return elections
-
-
-def announced_names(elections: Iterable[Election]) -> set[str]:
-    """Return the names of these elections and of their sets, for `unannounced_elections`."""
-    return {name for election in elections for name in (election.name, election.part_of) if name}
-
-
 def load_setup(folder: Path, file: str) -> tuple[SetupFolder, WrittenElection]:
     """Return the setup directory and the election of a file. Raises LocalError."""
     if Path(file).name != file or not file.endswith(FILE_SUFFIX):
@@ -122,7 +95,9 @@ def save_trustee_file(folder: Path, name: str, content: bytes, *, hosted: bool =
                 identity = parsed.election_id + parsed.trustee.name.encode()
             stem = f"trustee-{digest(identity).hex()[:16]}"
         else:
-            stem = _safe_name(Path(name).name.partition(".")[0])
+            # A trustee's files have the same names in every election.
+            election_id = parsed.election_id if isinstance(parsed, PublicKeys) else parsed.e
+            stem = f"{_safe_name(Path(name).name.partition('.')[0])}-{election_id.hex()[:8]}"
         path = folder / f"{stem}.{ending}.json"
         if not hosted and path.exists() and read_file(path, limit=MAX_BYTES) != content:
             problem = f"{path}: already exists, with different content"

@@ -351,17 +351,6 @@ def check_passphrase(passphrase: str) -> None:
         )
 
 
-def retire_key(folder: Path, definition: Definition) -> Path | None:
-    """Delete the officer's key of a confirmed or annulled election. Return where it was, if any.
-
-    The encrypted ballots stay public, so they are secret only as long as every copy of the key is.
-    """
-    key = ElectionKey.find(folder, definition.election_id)
-    if definition.key_holder and key.delete():
-        return key.path
-    return None
-
-
 def read_backup(content: bytes) -> KeyFile:
     """Parse a copy of a key file. Raises LocalError."""
     try:

@@ -13,8 +13,8 @@ from pathlib import Path
 from quorate_client import ActionOutcome, ActionResult, Client, ElectionState, LocalError
 from quorate_client.validation import from_microseconds
 from quorate_office.roll.electorates.writing import is_written
-from quorate_office.sealed.election_files import unannounced_elections
 from quorate_office.sealed.setup_folder import SetupFolder
+from quorate_office.votes.draft_files import unannounced_files
 from quorate_proto.v1.office_pb2 import RollFreeze
 from quorate_record.formats.definition import Definition
 
@@ -65,7 +65,7 @@ def abandon_freeze(client: Client, election_id: bytes) -> ActionResult:
 
 def _definitions(folder: Path, announced: Collection[str]) -> Iterator[Definition]:
     """Yield the definitions of the folder's setups that have one, except the `announced`."""
-    for file, _ in unannounced_elections(folder, announced):
+    for file in unannounced_files(folder, announced):
         with suppress(LocalError):  # the election's own page reports it
             definition = SetupFolder(folder / file).definition()
             if definition is not None:

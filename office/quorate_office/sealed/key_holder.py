@@ -7,6 +7,7 @@ looks at what is done, so all can be repeated after an interruption at any point
 import shlex
 import time
 from collections.abc import Callable, Iterable
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
@@ -14,7 +15,6 @@ from quorate_client import (
     ActionOutcome,
     ActionResult,
     Client,
-    ElectionSet,
     ElectionState,
     LocalError,
     NotDone,
@@ -23,7 +23,6 @@ from quorate_client import (
 )
 from quorate_client.errors import local_error
 from quorate_common.messages import message_of
-from quorate_office.election_sets import find_set, find_whole, require_announced
 from quorate_office.refusal import require_no_paper_awaited
 from quorate_office.roll.electorates.writing import Progress
 from quorate_office.sealed import actions
@@ -31,8 +30,10 @@ from quorate_office.sealed.election_key import ElectionKey, WantedKey
 from quorate_office.sealed.key_records import record_opening
 from quorate_office.sealed.opening import agreed_record
 from quorate_office.sealed.restored import require_resumed
-from quorate_office.sealed.setups import find_sealed
+from quorate_office.sealed.setups import require_sealed
 from quorate_office.store.locks import is_shared
+from quorate_office.votes.steps import require_announced
+from quorate_office.votes.vote import Vote
 from quorate_proto.v1.election_pb2 import Election
 from quorate_record.anonymity import ballots_needed
 from quorate_record.audit.outcome import count_record
@@ -55,74 +56,64 @@ _LAYER = 1
 """The officer is the only trustee, so the ballots have one layer of encryption."""
 _MINUTE_US = 60_000_000
 _VOTING = {SealedStage.ANNOUNCED, SealedStage.READY, SealedStage.OPEN}
+_DECIDED = {ElectionState.PUBLISHED, ElectionState.ANNULLED}
 _PUBLISHED = {SealedStage.PROVISIONAL, SealedStage.FINAL}
 
 
-def find_held(client: Client, folder: Path, name: str) -> tuple[SealedElection, ElectionKey]:
+def find_held(client: Client, folder: Path, vote: Vote) -> tuple[SealedElection, ElectionKey]:
     """Return an election whose key the officer holds, and the key's place. Raises LocalError.
 
-    For a set, that is its first part that has no published result, if there is one.
+    Of several parts, it is the first that has no published result, if there is one.
     """
-    if election_set := find_set(client, name):
-        return _find_held_part(client, folder, name, election_set)
-    election = find_sealed(client, name)
-    if election.definition.meeting:
-        problem = f"{name}: is a meeting's vote; count it with `quorate meeting close`"
+    require_announced(vote)
+    [part, *_] = _unpublished(vote) or vote.standing
+    election = require_sealed(client, part)
+    definition = election.definition
+    if definition.meeting:
+        problem = f"{vote.name}: is a meeting's vote; count it with `quorate meeting close`"
         raise local_error(problem, code="key-of-meeting")
-    if not election.definition.key_holder:
-        problem = f"{name}: its trustees open the ballots, with `quorate trustee open`"
+    if not definition.key_holder:
+        problem = f"{vote.name}: its trustees open the ballots, with `quorate trustee open`"
         raise local_error(problem, code="key-not-held")
-    return election, ElectionKey.find(folder, election.definition.election_id)
+    if vote.election_set is None:
+        return election, ElectionKey.find(folder, definition.election_id)
+    set_key = ElectionKey.find(folder, vote.election_set.terms.set_id)
+    return election, set_key.for_part(definition.election_id)
 
 
-def find_key(client: Client, folder: Path, name: str) -> ElectionKey:
+def find_key(client: Client, folder: Path, vote: Vote) -> ElectionKey:
     """Like `find_held`, for the key's place alone. A set has it before all parts are announced."""
-    election_set = find_set(client, name)
-    if election_set is not None and election_set.terms.is_sealed:
-        return ElectionKey.find(folder, election_set.terms.set_id)
-    _, key = find_held(client, folder, name)
+    if vote.election_set is not None and vote.is_sealed:
+        return ElectionKey.find(folder, vote.election_set.terms.set_id)
+    _, key = find_held(client, folder, vote)
     return key
 
 
-def _find_held_part(
-    client: Client, folder: Path, name: str, election_set: ElectionSet
-) -> tuple[SealedElection, ElectionKey]:
-    if name == election_set.name:
-        require_announced(election_set)
-        parts = _unpublished(election_set) or election_set.standing or election_set.parts
-        name = parts[0].name if parts else name
-    election = find_sealed(client, name)
-    key = ElectionKey.find(folder, election_set.terms.set_id)
-    return election, key.for_part(election.definition.election_id)
+def _unpublished(vote: Vote) -> list[Election]:
+    return [part for part in vote.parts if part.state not in _DECIDED]
 
 
-def _unpublished(election_set: ElectionSet) -> list[Election]:
-    return [part for part in election_set.standing if part.state != ElectionState.PUBLISHED]
-
-
-def is_key_spent(client: Client, election_set: ElectionSet) -> bool:
-    """Return whether every part of a set is confirmed, annulled or deleted."""
-    if election_set.unannounced or _unpublished(election_set):
+def is_key_spent(client: Client, vote: Vote) -> bool:
+    """Return whether every part of a secret ballot is confirmed, annulled or deleted."""
+    kept = [part for part in vote.parts if not part.HasField("delete_time")]
+    if vote.unannounced or any(part.state not in _DECIDED for part in kept):
         return False
-    return all(
-        part.HasField("delete_time") or find_sealed(client, part.name).stage == SealedStage.FINAL
-        for part in election_set.standing
-    )
+    published = [part for part in kept if part.state == ElectionState.PUBLISHED]
+    return all(require_sealed(client, part).stage == SealedStage.FINAL for part in published)
 
 
-def wanted_key(client: Client, name: str) -> WantedKey:
-    """Return the key that a backup must hold for an election, a set or a part. Raises NotFound."""
-    election_set = find_set(client, name)
-    if election_set is None:
-        return WantedKey.of(find_sealed(client, name).definition)
-    terms = election_set.terms
-    return WantedKey(terms.set_id, terms.signing_key, election_set.name, client.officer_name())
+def wanted_key(client: Client, vote: Vote) -> WantedKey:
+    """Return the key that a backup must hold for a secret ballot. Raises NotFound."""
+    if vote.election_set is None:
+        return WantedKey.of(require_sealed(client, vote.leading).definition)
+    terms = vote.election_set.terms
+    return WantedKey(terms.set_id, terms.signing_key, vote.whole, client.officer_name())
 
 
 def open_and_publish(  # noqa: PLR0913 - the officer's answers
     client: Client,
     folder: Path,
-    name: str,
+    vote: Vote,
     passphrase: str,
     *,
     never_opened: bool,
@@ -130,49 +121,22 @@ def open_and_publish(  # noqa: PLR0913 - the officer's answers
 ) -> ActionResult:
     """Open the ballots with the officer's key, check the count, and publish it.
 
-    The outcome is ELECTION_OPEN until voting has ended. Raises LocalError and NotDone.
+    The outcome is ELECTION_OPEN until voting has ended. No part is opened while any awaits paper.
+    `progress` counts COUNT_STEPS for each part. Raises LocalError and NotDone.
     """
-    if election_set := find_whole(client, name):
-        count = partial(open_and_publish, client, folder, never_opened=never_opened)
-        return _count_parts(client, election_set, partial(count, passphrase=passphrase), progress)
-    progress(0, COUNT_STEPS)
-    election, key = find_held(client, folder, name)
-    election = await_board(client, election)
-    if election.stage == SealedStage.ANNULLED:
-        return ActionResult(ActionOutcome.ELECTION_ANNULLED, election.response.annulled_because)
-    if election.stage in _VOTING:
-        return ActionResult(ActionOutcome.ELECTION_OPEN)
-    if election.response.waits_for:
-        with key.unlock(passphrase) as trustee:
-            progress(1, COUNT_STEPS)
-            folders = [key.folder]
-            if is_shared(folder):  # the other desks must learn which ballots were opened
-                folders.append(folder)
-            is_first = never_opened or key.is_tracked  # then `record_opening` decides
-            open_ballots(client, folders, election, trustee, never_opened=is_first)
-    progress(2, COUNT_STEPS)
-    return check_and_publish(client, election)
-
-
-def _count_parts(
-    client: Client,
-    election_set: ElectionSet,
-    count: Callable[[str], ActionResult],
-    progress: Progress,
-) -> ActionResult:
-    """Count and publish the parts that have no result yet. None begins while any awaits paper."""
-    require_announced(election_set)
-    if not election_set.standing:
-        reason = election_set.as_election().annulled_because
-        return ActionResult(ActionOutcome.ELECTION_ANNULLED, reason)
-    parts = _unpublished(election_set)
+    require_announced(vote)
+    parts = _unpublished(vote) or vote.standing[:1]
     for part in parts:
-        require_no_paper_awaited(client, part.name)
+        require_no_paper_awaited(part)
     refusals = list[LocalError]()
-    for done, part in enumerate(parts):
-        progress(done, len(parts))
+    for index, part in enumerate(parts):
+
+        def report(done: int, before: int = index * COUNT_STEPS) -> None:
+            progress(before + done, len(parts) * COUNT_STEPS)
+
+        alone = replace(vote, parts=[part])
         try:
-            result = count(part.name)
+            result = _count(client, folder, alone, passphrase, report, never_opened=never_opened)
         except LocalError as error:
             if getattr(message_of(error), "code", "") != TOO_FEW_TO_OPEN:
                 raise
@@ -185,12 +149,41 @@ def _count_parts(
     return ActionResult(ActionOutcome.DONE)
 
 
+def _count(  # noqa: PLR0913 - the officer's answers
+    client: Client,
+    folder: Path,
+    vote: Vote,
+    passphrase: str,
+    report: Callable[[int], None],
+    *,
+    never_opened: bool,
+) -> ActionResult:
+    """Count a vote's only part. `report` gets the number of steps that are done."""
+    report(0)
+    election, key = find_held(client, folder, vote)
+    election = await_board(client, election)
+    if election.stage == SealedStage.ANNULLED:
+        return ActionResult(ActionOutcome.ELECTION_ANNULLED, election.response.annulled_because)
+    if election.stage in _VOTING:
+        return ActionResult(ActionOutcome.ELECTION_OPEN)
+    if election.response.waits_for:
+        with key.unlock(passphrase) as trustee:
+            report(1)
+            folders = [key.folder]
+            if is_shared(folder):  # the other desks must learn which ballots were opened
+                folders.append(folder)
+            is_first = never_opened or key.is_tracked  # then `record_opening` decides
+            open_ballots(client, folders, election, trustee, never_opened=is_first)
+    report(2)
+    return check_and_publish(client, election)
+
+
 def await_board(client: Client, election: SealedElection) -> SealedElection:
     """Return an election that has ended, once its list of ballots is signed. Raises NotDone."""
     if election.stage in _VOTING and client.cluster_clock() < election.ends:
         return election
     if election.definition.paper_s:
-        require_no_paper_awaited(client, election.definition.title)
+        require_no_paper_awaited(client.get_election(election.definition.title))
     unsigned = {*_VOTING, SealedStage.CLOSED}
     return _wait_while(
         client, election, lambda latest: latest.stage in unsigned, "signed the list of ballots"

@@ -34,7 +34,6 @@ from quorate_client.sealed.definition import settle_rare_weights
 from quorate_client.validation import from_microseconds
 from quorate_common.messages import Message
 from quorate_counting.pitfalls import find_pitfalls
-from quorate_office.election_sets import election_or_set
 from quorate_office.election_toml import read_election_file, require_unambiguous
 from quorate_office.nominations.checks import require_nominees
 from quorate_office.nominations.records import Source, SourceKind, forget_call
@@ -48,7 +47,9 @@ from quorate_office.sealed.kept_passphrases import keeps_passphrases, kept_passp
 from quorate_office.sealed.key_records import record_abandoned
 from quorate_office.sealed.passphrase import forget_passphrases
 from quorate_office.sealed.setup_folder import SetupFolder, delete_document, missing_keys
+from quorate_office.votes.lookup import look_up_or_none, read_sealed
 from quorate_proto.signing.encoding import to_base64
+from quorate_proto.v1.election_pb2 import Election
 from quorate_record.anonymity import quorum_weights_warning, secret_weights_warning
 from quorate_record.formats.definition import (
     Definition,
@@ -283,11 +284,21 @@ def restore_key(client: Client, setup: SetupFolder, backup: Backup, passphrase: 
 
 
 def find_sealed(client: Client, name: str) -> SealedElection:
-    """Return a sealed election. Raises NotFound, also for one that is not sealed."""
-    election_hash = client.get_election(name).sealed
-    if not election_hash:
-        raise NotFound(f"{name}: its ballots are not sealed; this command is for sealed elections")
-    return client.get_sealed_election(name, e=election_hash)
+    """Return the sealed election of this name. Raises NotFound, also for one that is not sealed."""
+    return require_sealed(client, client.get_election(name))
+
+
+def require_sealed(client: Client, election: Election) -> SealedElection:
+    """Like `find_sealed`, for an election that is read already."""
+    sealed = read_sealed(client, election)
+    if sealed is None:
+        raise not_sealed(election.name)
+    return sealed
+
+
+def not_sealed(name: str) -> NotFound:
+    """Return the error for an ordinary election where a sealed one is needed."""
+    return NotFound(f"{name}: its ballots are not sealed; this command is for sealed elections")
 
 
 def is_announced(client: Client, definition: Definition | None) -> bool:
@@ -302,11 +313,7 @@ def is_announced(client: Client, definition: Definition | None) -> bool:
 
 def is_taken(client: Client, name: str) -> bool:
     """Return whether an election or a set has this name."""
-    try:
-        election_or_set(client, name)
-    except NotFound:
-        return False
-    return True
+    return look_up_or_none(client, name) is not None
 
 
 def named_members(client: Client, setup: SetupFolder, written: WrittenElection) -> list[Member]:

@@ -13,8 +13,7 @@ from urllib.parse import quote
 
 from quorate_client import Client, ElectionState, LocalError, NotFound
 from quorate_counting.definition import ELECTION_CODES
-from quorate_office.election_sets import is_part
-from quorate_office.letters.mailing import LetterElection, election_or_meeting
+from quorate_office.letters.mailing import LetterElection
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.cards import unended_meetings
 from quorate_office.roll.codes_file import Letter
@@ -24,6 +23,9 @@ from quorate_office.roll.electorates.sets import SetElectorate, find_electorate
 from quorate_office.roll.electorates.upkeep import replace_misdirected
 from quorate_office.roll.links import meeting_link, personal_link
 from quorate_office.roll.roll_copy import CodeState, code_state
+from quorate_office.sealed.setups import require_sealed
+from quorate_office.votes.lookup import look_up
+from quorate_office.votes.vote import Vote
 from quorate_proto.signing.electorate import OWN_KEYS
 from quorate_proto.signing.encoding import to_base64
 from quorate_record.formats.definition import format_fingerprint
@@ -91,37 +93,32 @@ def current_names(client: Client) -> list[str]:
         end_s = election.end_time.seconds
         if not election.meeting and end_s > now - RECENT_S:
             rank = _STATE_RANKS.get(ElectionState(election.state), _ENDED_RANK)
-            ranked.append((rank, abs(end_s - now), election.part_of or election.name))
+            ranked.append((rank, abs(end_s - now), Vote.of_election(election).whole))
     meetings = [meeting.name for meeting in unended_meetings(client)]
     return meetings + list(dict.fromkeys(name for _rank, _distance_s, name in sorted(ranked)))
 
 
 def read_target(client: Client, codes: CodeList, name: str) -> Target:
     """Read an election or a meeting, or the set that a part belongs to. Raises NotFound."""
-    election = election_or_meeting(client, name)
-    if is_part(election):
-        election = election_or_meeting(client, election.part_of)
+    election = look_up(client, name, meetings=True).with_siblings
     folder = codes.path.parent
-    name = election.meeting or election.name
-    is_deleted = election.HasField("delete_time")
+    name = election.whole
+    is_deleted = election.is_deleted
     fingerprint = ""
     if election.meeting:
         fingerprint = LetterElection.of_meeting(name, client.get_meeting(name).terms).e
-    elif election.sealed and election.part_of and not is_deleted:
-        fingerprint = format_fingerprint(election.sealed)  # the booth checks each part against it
-    elif election.sealed and not is_deleted:
-        sealed = client.get_sealed_election(name)
-        sealed.check()
-        fingerprint = LetterElection.of_sealed(sealed.definition).e
+    elif election.is_sealed and election.parts and not is_deleted:
+        require_sealed(client, election.leading).check()
+        fingerprint = format_fingerprint(election.identity)  # the booth checks each part against it
     return Target(
         name=name,
         site=Organisation.load(folder).with_hosted_site(folder).site,
-        groups=tuple(election.groups),
+        groups=election.groups,
         electorate=find_electorate(client, codes, name),
         fingerprint=fingerprint,
         is_meeting=bool(election.meeting),
-        has_paper=election.HasField("paper") and not election.meeting,
-        has_ended=election.state not in {ElectionState.ANNOUNCED, ElectionState.OPEN},
+        has_paper=election.has_paper and not election.meeting,
+        has_ended=not election.is_running,
         is_deleted=is_deleted and not election.meeting,
     )
 

@@ -24,7 +24,6 @@ from typing import NamedTuple
 from quorate_client import Client, LocalError, NotFound, QuorateError, Untrusted
 from quorate_client.errors import local_error
 from quorate_counting.definition import MEMBERS
-from quorate_office.election_sets import join_parts
 from quorate_office.roll.cards import unended_meetings
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.credentials import CODES_FILE, CodeList, open_codes
@@ -38,6 +37,7 @@ from quorate_office.sign_in.settings import Provider
 from quorate_office.sign_in.trial import Tested, claim_problem, save_test
 from quorate_office.store.locks import retrying
 from quorate_office.store.replication.errors import StoreConflictError, conflict
+from quorate_office.votes.lookup import list_votes
 
 __all__ = ["Deliverer", "Delivery", "NoLink", "Trial"]
 
@@ -154,8 +154,7 @@ class Deliverer:
         """Return the titles that anybody may read, by name. Raises QuorateError."""
         client, _ = self._ensure_open()
         titles: dict[str, str] = {}
-        elections = client.list_elections(page_size=ballots.PAGE_SIZE, past_decisions=False)
-        for election in join_parts(client, elections):
+        for election in list_votes(client):
             if not election.members_only and not election.meeting:
                 titles[election.name] = election.title
         for meeting in unended_meetings(client):

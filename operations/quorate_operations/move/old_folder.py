@@ -10,9 +10,10 @@ from quorate_client import Client, ElectionState, MeetingState, NotDone, Profile
 from quorate_client.profile import BACKUP_RECIPIENT
 from quorate_office.elections import practice
 from quorate_office.meetings.rehearsal import end_practice
-from quorate_office.sealed.election_files import announced_names, unannounced_elections
 from quorate_office.sealed.election_key import FOLDER as KEYS
 from quorate_office.sealed.setup_folder import SetupFolder
+from quorate_office.votes.draft_files import unannounced_files
+from quorate_office.votes.lookup import announced_names
 from quorate_operations.backups.keys import ensure_backup_key
 from quorate_operations.backups.schedule import Schedule
 from quorate_operations.backups.scheduler import Scheduler
@@ -78,7 +79,8 @@ def _describe_unfinished(client: Client, folder: Path) -> Iterator[str]:
         advice = "publish and confirm" if election.sealed else "publish"
         yield f"the election {election.name!r} (let it end and {advice} its result, or annul it)"
 
-    for file, name in unannounced_elections(folder, announced_names(elections)):
+    for file, written in unannounced_files(folder, announced_names(elections)).items():
+        name = written.name
         setup = SetupFolder(folder / file)
         if setup.definition() and not practice.is_practice(setup.election()[0].definition.groups):
             yield f"the secret ballot {name!r} (hold it, or give up its preparation)"

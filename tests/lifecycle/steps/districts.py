@@ -15,6 +15,7 @@ from lifecycle.model import CANDIDATES, GROUPS
 from lifecycle.steps import recovery
 from lifecycle.steps.elections import evening_of
 from quorate_office.elections.repeating import hold_again
+from quorate_office.votes.lookup import look_up
 from support.clubs.districts import Union
 from support.services.mail_server import text_of
 
@@ -75,7 +76,11 @@ def restore_among_districts(world, choose):
     recovery.restore(world, choose)
     if election_set.is_secret:
         installation = world.installation
-        repeat = hold_again(installation.client, installation.folder, election_set.name)
+        repeat = hold_again(
+            installation.client,
+            installation.folder,
+            look_up(installation.client, election_set.name),
+        )
         world.log(f"it is held again as {repeat.name}")
         election_set = _Set(repeat.name, is_secret=True, weighted=election_set.weighted)
         _open(world, election_set, installation.folder / repeat.file)

@@ -91,9 +91,10 @@ class Union:
     def key(self, part: str, member: str, code: str = "") -> VoterKey:
         """Return a member's keys in one part, from their present code or from `code`."""
         election = self.client.get_election(part)
-        set_code = code or self.code_of(election.part_of, member)
-        part_code = derive_part_code(set_code, election.electorate)
-        key = VoterKey.from_code(member, part_code, self.client.get_roll_head().cluster)
+        code = code or self.code_of(election.part_of or part, member)
+        if election.part_of:
+            code = derive_part_code(code, election.electorate)
+        key = VoterKey.from_code(member, code, self.client.get_roll_head().cluster)
         return replace(key, electorate=election.electorate)
 
     def vote(self, part: str, member: str, choice: int = 0, code: str = "") -> None:

@@ -230,7 +230,7 @@ class OfficeStandIn:
         for meeting in ():
             yield meeting
 
-    async def find_set(self, name: str) -> None:
+    async def find_set(self, name: str, **_: object) -> None:
         """Find nothing: the stand-in has no sets."""
 
     async def get_election(self, name: str) -> Election:
@@ -246,7 +246,6 @@ class OfficeStandIn:
         return election
 
     async def get_election_details(self, name: str, *, as_officer: bool = False) -> ElectionDetails:
-        assert as_officer or name in self.elections
         clock = await self.cluster_clock()
         return ElectionDetails(await self.get_election(name), self.elections[name], clock)
 

@@ -19,6 +19,7 @@ from quorate_common.data_format import DataFormat
 from quorate_office import sharing
 from quorate_office.elections import corrections
 from quorate_office.roll.members import remove_members
+from quorate_office.votes.lookup import look_up
 from support.clubs.districts import Union
 from support.clubs.electorates import (
     PLAIN,
@@ -66,11 +67,11 @@ def use_office(cluster: LocalCluster, office: Path) -> dict[str, dict[str, int]]
     with Client(cluster.folder) as client:
         members = import_members(client, office, ("Ada Adler", "Ben Berg", "Cyn Cole"))
         codes = announce(client, office, "chair")
-        corrections.replace_code(client, members, "chair", "Ben Berg")
-        corrections.post_notice(client, "chair", "Ben is spelt Benn.")
+        corrections.replace_code(client, members, look_up(client, "chair"), "Ben Berg")
+        corrections.post_notice(client, look_up(client, "chair"), "Ben is spelt Benn.")
         cast = client.cast_vote("chair", [[0]], by=client.voter_by_code(code=codes["Ada Adler"]))
         assert cast.outcome == CastBallotOutcome.COUNTED
-        corrections.record_dispute(client, members, "chair", "Ada Adler")
+        corrections.record_dispute(client, members, look_up(client, "chair"), "Ada Adler")
         results = {"chair": {"Ann": 1, "Ben": 0}}
         if cluster.status("n1").format >= DataFormat.V9:
             results |= write_in(client, office)

@@ -28,6 +28,7 @@ from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse, NodeCertifica
 from quorate_proto.v1.election_pb2 import (
     CreateElectionOutcome,
     CreateElectionRequest,
+    Election,
     ExtendElectionOutcome,
     GetResultsOutcome,
     SetCreatorsOutcome,
@@ -222,6 +223,7 @@ def test_ctrl_c_while_waiting_shows_how_to_wait_for_the_created_election(
 
 
 def test_result_of_an_open_election_is_rejected(terminal: Terminal) -> None:
+    terminal.cluster.state.elections["lunch"] = Election(name="lunch", choices=["soup"])
     terminal.cluster.state.looks_until_closed = 1
     _, err = terminal.ask("election", "result", "lunch", exit_code=3)
     assert "still open" in err

@@ -34,8 +34,10 @@ from quorate_office.elections import (
     repeating,
 )
 from quorate_office.roll.members import MemberError
+from quorate_office.votes.lookup import look_up
 from quorate_proto.v1.election_pb2 import Election
 from support import trust
+from support.fakes.lookups import hold
 
 CHAIR = Question("chair", "Who?", ("Ann", "Ben"), "plurality")
 FEE = Question("fee", "Raise it?", MOTION_CHOICES, "motion", casting_vote=True)
@@ -64,6 +66,16 @@ def sealed_client(stage, outcome=b"{}"):
     return client
 
 
+def on_agm(client):
+    """Return the arguments of an action on "agm"."""
+    return client, look_up(client, "agm")
+
+
+def in_folder(client, folder):
+    """Return the arguments of an action on "agm" that also takes a folder or a code list."""
+    return client, folder, look_up(client, "agm")
+
+
 def refusal_code(action, *arguments, **options):
     with pytest.raises(LocalError) as raised:
         action(*arguments, **options)
@@ -81,40 +93,42 @@ def test_meetings_vote_that_would_have_no_result_is_not_closed(ballots, sealed, 
     )
     client.get_sealed_election.return_value.definition.small = "withhold"
     client.get_sealed_election.return_value.definition.min_cast = 3
-    assert refusal_code(manage.close, client, "agm") == code
+    assert refusal_code(manage.close, *on_agm(client)) == code
     client.close_election.assert_not_called()
 
 
 @pytest.mark.parametrize("action", [manage.publish, deleting.plan_deletion])
 def test_election_that_awaits_paper_is_neither_published_nor_deleted(action):
     with pytest.raises(LocalError) as raised:
-        action(client_with(paper={"awaited": True}), "agm")
+        action(*on_agm(client_with(paper={"awaited": True})))
     assert raised.value.outcome == "AWAITS_PAPER"
 
 
 def test_ballots_of_an_open_election_are_not_deleted():
     client = client_with(state=ElectionState.OPEN.value)
-    assert refusal_code(deleting.plan_deletion, client, "agm") == "not-finished"
+    assert refusal_code(deleting.plan_deletion, *on_agm(client)) == "not-finished"
 
 
 @pytest.mark.parametrize("reason", ["", "x" * 10_000], ids=["empty", "long"])
 def test_annulment_needs_a_reason_within_the_limit(reason, tmp_path):
-    assert refusal_code(manage.annul, client_with(), tmp_path, "agm", reason) == "reason-invalid"
+    assert (
+        refusal_code(manage.annul, *in_folder(client_with(), tmp_path), reason) == "reason-invalid"
+    )
 
 
 def test_confirmed_result_cannot_be_annulled(tmp_path):
     client = sealed_client(SealedStage.FINAL)
-    assert refusal_code(manage.annul, client, tmp_path, "agm", "Oops") == "already-confirmed"
+    assert refusal_code(manage.annul, *in_folder(client, tmp_path), "Oops") == "already-confirmed"
 
 
 def test_result_is_confirmed_only_once_it_is_counted_and_published(tmp_path):
     with pytest.raises(NotFound, match="nothing has to be confirmed"):
-        manage.confirm(client_with(), tmp_path, "agm")
+        manage.confirm(*in_folder(client_with(), tmp_path))
     uncounted = sealed_client(SealedStage.OPEN, outcome=b"")
     with pytest.raises(LocalError, match="no outcome yet: it is not over"):
-        manage.confirm(uncounted, tmp_path, "agm")
+        manage.confirm(*in_folder(uncounted, tmp_path))
     counted = sealed_client(SealedStage.COUNTED)
-    assert refusal_code(manage.confirm, counted, tmp_path, "agm") == "not-published"
+    assert refusal_code(manage.confirm, *in_folder(counted, tmp_path)) == "not-published"
 
 
 def test_taken_name_is_refused():
@@ -159,7 +173,7 @@ def test_runoff_is_not_written_over_another_file(tmp_path):
     file = tmp_path / "runoff.toml"
     file.write_text("mine")
     client = client_with()
-    client.get_election.side_effect = NotFound("agm")
+    hold(client)
     code = refusal_code(decision_rules.write_runoff, client, WrittenElection("agm", AGM), file)
     assert (code, file.read_text()) == ("runoff-file-taken", "mine")
 
@@ -169,17 +183,17 @@ def test_runoff_is_not_written_over_another_file(tmp_path):
     [({}, " ", "notice-invalid"), ({"sealed": SEALED}, "Hello", "notice-needs-electorate")],
 )
 def test_notice_needs_a_text_and_an_election_that_takes_one(fields, text, code):
-    assert refusal_code(corrections.post_notice, client_with(**fields), "agm", text) == code
+    assert refusal_code(corrections.post_notice, *on_agm(client_with(**fields)), text) == code
 
 
 @pytest.mark.parametrize("text", [" ", "é" * 251])
 def test_remark_needs_a_text_within_the_limit(text):
-    assert refusal_code(corrections.add_remark, client_with(), "agm", text) == "remark-invalid"
+    assert refusal_code(corrections.add_remark, *on_agm(client_with()), text) == "remark-invalid"
 
 
 def test_remark_that_is_the_latest_one_is_not_sent_again():
     client = client_with(corrections={"remarks": [{"text": "Ann has declined."}]})
-    assert corrections.add_remark(client, "agm", "Ann has\ndeclined.")
+    assert corrections.add_remark(*on_agm(client), "Ann has\ndeclined.")
     client.add_remark.assert_not_called()
 
 
@@ -192,7 +206,7 @@ def electorate(monkeypatch):
     directory = Mock(**{"get.return_value": None, "similar.return_value": []})
     directory.search.return_value.members = []
     electorate.directory = directory
-    monkeypatch.setattr(corrections.Electorate, "of", Mock(return_value=electorate))
+    monkeypatch.setattr(corrections, "electorate_of", Mock(return_value=electorate))
     monkeypatch.setattr(corrections, "Directory", Mock(return_value=directory))
     return electorate
 
@@ -200,10 +214,11 @@ def electorate(monkeypatch):
 @pytest.mark.parametrize(
     ("fields", "code"), [({}, "no-electorate"), ({"delete_time": {}}, "electorate-deleted")]
 )
-def test_correction_needs_an_electorate(monkeypatch, fields, code):
-    monkeypatch.setattr(corrections.Electorate, "of", Mock(return_value=None))
-    monkeypatch.setattr(corrections, "unended_meetings", Mock(return_value=[]))
-    assert refusal_code(corrections.require_electorate, client_with(**fields), None, "agm") == code
+def test_correction_needs_an_electorate(fields, code):
+    assert (
+        refusal_code(corrections.require_electorate, *in_folder(client_with(**fields), None))
+        == code
+    )
 
 
 def test_correction_applies_only_to_a_name_that_fits_exactly_one_member(electorate):
@@ -226,30 +241,35 @@ def test_correction_applies_only_to_a_name_that_fits_exactly_one_member(electora
 def test_new_member_is_not_listed_if_the_election_cannot_take_them(
     electorate, state, may_add, expected
 ):
-    electorate.client = client_with(state=state.value, corrections={"may_add": may_add})
-    code = refusal_code(corrections.admit, None, None, "agm", "Ann", new=corrections.NewMember())
+    electorate.client = client_with(
+        state=state.value, groups=["members"], corrections={"may_add": may_add}
+    )
+    code = refusal_code(
+        corrections.admit, *in_folder(electorate.client, None), "Ann", new=corrections.NewMember()
+    )
     assert code == message_of(expected).code
 
 
 def test_new_member_needs_a_group_if_the_election_has_several(electorate):
     electorate.rules.groups = ("full", "youth")
     with pytest.raises(MemberError, match="choose their group"):
-        corrections.admit(None, None, "agm", "Ann", new=corrections.NewMember())
+        corrections.admit(*in_folder(client_with(), None), "Ann", new=corrections.NewMember())
 
 
 def test_open_election_is_not_held_again_after_a_restore(tmp_path):
     client = client_with(state=ElectionState.OPEN.value, restore={})
-    assert refusal_code(repeating.hold_again, client, tmp_path, "agm") == "repeat-not-due"
+    assert refusal_code(repeating.hold_again, *in_folder(client, tmp_path)) == "repeat-not-due"
 
 
 def test_repeat_that_the_nodes_refuse_is_reported(monkeypatch, tmp_path):
     client = client_with(replace(AGM, opens_us=AGM.ends_us - 1), restore={})
     client.cluster_clock.return_value = datetime(2030, 1, 1, tzinfo=UTC)
-    client.get_election.side_effect = NotFound("repeat-agm")
+    arguments = in_folder(client, tmp_path)
+    hold(client)
     client.get_draft.side_effect = NotFound("repeat-agm")
     client.put_draft.return_value = ActionResult(ActionOutcome.NAME_TAKEN)
     monkeypatch.setattr(repeating.MailQueue, "open", Mock(return_value=MagicMock()))
-    assert refusal_code(repeating.hold_again, client, tmp_path, "agm") == "repeat-refused"
+    assert refusal_code(repeating.hold_again, *arguments) == "repeat-refused"
 
 
 def test_result_that_cannot_be_read_is_not_shown():

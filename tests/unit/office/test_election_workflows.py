@@ -5,7 +5,7 @@ from hashlib import sha256
 
 import pytest
 
-from quorate_client import ActionOutcome, ActionResult, Unknown, WrittenElection
+from quorate_client import ActionOutcome, ActionResult, ElectionState, Unknown, WrittenElection
 from quorate_counting.definition import Definition
 from quorate_counting.details import ChoiceDetails
 from quorate_counting.questions import Question
@@ -13,6 +13,7 @@ from quorate_office.election_toml import read_attachment, write_attachments
 from quorate_office.elections import deleting, drafting
 from quorate_office.elections.refusals import EndPassedError
 from quorate_office.refusal import Refused
+from quorate_office.votes.lookup import look_up
 from support.fakes.fake_admin_cluster import OfficeStandIn
 
 QUESTION = Question("q1", "What?", ("soup", "pie"), "plurality")
@@ -79,8 +80,9 @@ def test_deleting_takes_only_that_elections_photos_out_of_the_store(cluster, cli
     question = replace(QUESTION, details=(ChoiceDetails(photo=own), ChoiceDetails()))
     cluster.elections["lunch"] = replace(LUNCH, questions=(question,))
     client.delete_election = lambda *_, **__: ActionResult(ActionOutcome.NOT_FINAL)
-    deleting.delete(client, tmp_path, "lunch")
+    lunch = replace(look_up(client, "lunch"), state=ElectionState.PUBLISHED)
+    deleting.delete(client, tmp_path, lunch)
     assert read_attachment(tmp_path, own)
     client.delete_election = lambda *_, **__: ActionResult(ActionOutcome.ELECTION_DELETED)
-    assert deleting.delete(client, tmp_path, "lunch") == (ActionResult(ActionOutcome.DONE), True)
+    assert deleting.delete(client, tmp_path, lunch) == ActionResult(ActionOutcome.DONE)
     assert [read_attachment(tmp_path, each) for each in (own, other)] == [b"", b"another"]

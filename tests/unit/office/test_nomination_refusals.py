@@ -19,6 +19,7 @@ from quorate_office.nominations.records import Call, Office, Records, Source, So
 from quorate_office.roll.directory import Member
 from quorate_office.store.database import Store
 from quorate_proto.v1.election_pb2 import Election
+from support.fakes.lookups import hold
 
 DEADLINE = datetime(2030, 1, 1, tzinfo=UTC)
 EARLIER = DEADLINE - timedelta(seconds=1)
@@ -290,12 +291,11 @@ def test_nominations_are_deleted_with_the_ballots(read_call):
     live = read_call()
     client = live.directory.client
     client.get_draft.side_effect = NotFound("no such draft")
-    client.get_election_details.return_value.definition = BOARD
     proposals.propose(live, ANN, 0, None)
-    client.get_election.return_value = Election(name="board")
+    hold(client, Election(name="board"), definition=BOARD)
     assert calls.follow_ballot(live.directory, CALL).nominations()
 
-    client.get_election.return_value = Election(name="board", delete_time={})
+    hold(client, Election(name="board", delete_time={}), definition=BOARD)
     assert ballots.read_ballot(live.directory, CALL.source) is None
     assert calls.follow_ballot(live.directory, CALL) is None
     assert live.nominations() == []

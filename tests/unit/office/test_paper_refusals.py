@@ -12,6 +12,7 @@ from quorate_counting.definition import Definition
 from quorate_office.paper import Poll, counting, marking, typed
 from quorate_office.paper.sheet import read_sheet
 from quorate_office.store.database import Store
+from quorate_office.votes.vote import Vote
 from quorate_proto.signing.encoding import to_json
 from quorate_proto.v1.election_pb2 import ELECTION_STATE_CLOSED, ELECTION_STATE_OPEN, Election
 from quorate_proto.v1.office_pb2 import PaperMark
@@ -43,7 +44,12 @@ def make_poll(store, request):
         definition = Definition(
             title="t", groups=("g",), questions=(BOARD,), ends_us=1, roll_call=roll_call
         )
-        poll = Poll(client, SimpleNamespace(store=store, saving=nullcontext), election, definition)
+        poll = Poll(
+            client,
+            SimpleNamespace(store=store, saving=nullcontext),
+            Vote.of_election(election),
+            definition,
+        )
         marks = [
             PaperMark(number=number, member=number, weight=weight)
             for number, weight in enumerate(weights, 1)
@@ -178,9 +184,7 @@ def test_refused_stack_keeps_the_count_from_finishing(make_poll, outcome, code, 
 def test_sealed_count_is_not_finished_until_every_paper_is_cast(make_poll, monkeypatch):
     plain_poll = make_poll()
     confirm_two_papers(plain_poll)
-    poll = Poll(
-        plain_poll.client, plain_poll.codes, plain_poll.election, plain_poll.definition, Mock()
-    )
+    poll = Poll(plain_poll.client, plain_poll.codes, plain_poll.vote, plain_poll.definition, Mock())
     vars(poll)["again"] = lambda: poll
     monkeypatch.setattr(counting, "CastSealedBallotRequest", Mock())
     monkeypatch.setattr(counting, "Envelope", Mock())

@@ -16,6 +16,7 @@ from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_proto.signing.encoding import to_json
 from quorate_proto.v1.election_pb2 import Election
 from quorate_record.election_sets import Part, SetTerms
+from support.fakes.lookups import hold
 
 CONGRESS = """
 name = "Congress"
@@ -66,10 +67,8 @@ def client(voters):  # noqa: ARG001 - it stands in for the member list
     """A client of a cluster without elections."""
     client = Mock()
     client.cluster_clock.return_value = datetime(2030, 1, 1, tzinfo=UTC)
-    client.get_election.side_effect = NotFound("no such election")
     client.get_draft.side_effect = NotFound("no such draft")
-    client.find_set.return_value = None
-    return client
+    return hold(client)
 
 
 @pytest.fixture
@@ -160,12 +159,7 @@ def test_district_that_is_too_small_for_secrecy_gets_a_warning(client, setup, vo
 
 @pytest.mark.parametrize("taken", ["Congress", "Congress (North)"])
 def test_set_is_refused_if_an_election_has_its_name_or_a_parts(client, setup, taken):
-    def get_election(name):
-        if name != taken:
-            raise NotFound("no such election")
-        return Election(name=name)
-
-    client.get_election.side_effect = get_election
+    hold(client, Election(name=taken))
     with pytest.raises(LocalError, match="there is an election named Congress"):
         set_drafts.review(client, setup)
     edit(setup, "Congress", "Council")

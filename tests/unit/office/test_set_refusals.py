@@ -11,61 +11,58 @@ from quorate_client import (
     ElectionSet,
     ElectionState,
     LocalError,
-    NotFound,
 )
-from quorate_office import election_sets
 from quorate_office.elections import deleting
-from quorate_office.mail.audience import require_whole_set
+from quorate_office.mail.audience import require_own_mail
+from quorate_office.mail.queue import Kind
 from quorate_office.refusal import Refused
+from quorate_office.votes.steps import for_each_part, require_announced, require_whole
+from quorate_office.votes.vote import Vote
 from quorate_proto.v1.election_pb2 import Election
 from quorate_record.election_sets import Part, SetTerms
 
 COMMON = Part("congress (all)", b"a" * 16, bytes(32))
 NORTH = Part("congress (north)", b"n" * 16, bytes(32))
 CONGRESS = ElectionSet("congress", SetTerms(b"s" * 16, "Congress", (COMMON, NORTH)), parts=())
+NORTH_ALONE = Vote.of_election(Election(name=NORTH.name, part_of="congress"))
 
 
 def test_step_for_the_whole_set_is_refused_for_one_part():
-    client = Mock()
-    client.get_election.return_value = Election(name=NORTH.name, part_of="congress")
-    client.find_set.return_value = CONGRESS
     with pytest.raises(Refused, match="this is a part of congress"):
-        election_sets.find_undivided(client, NORTH.name)
+        require_whole(NORTH_ALONE)
 
 
 def test_set_is_refused_while_a_part_is_not_announced():
-    election_sets.require_announced(CONGRESS)
+    require_announced(Vote.of_set(CONGRESS))
     with pytest.raises(Refused, match="1 of its 2 ballots are missing"):
-        election_sets.require_announced(replace(CONGRESS, unannounced=(NORTH.name,)))
+        require_announced(Vote.of_set(replace(CONGRESS, unannounced=(NORTH.name,))))
 
 
 def test_mail_for_the_whole_set_is_refused_for_one_part():
-    require_whole_set(CONGRESS.as_election())
+    require_own_mail(Vote.of_set(CONGRESS), Kind.INVITATION)
     with pytest.raises(LocalError, match="send the whole election's mail instead"):
-        require_whole_set(Election(name=NORTH.name, part_of="congress"))
+        require_own_mail(NORTH_ALONE, Kind.INVITATION)
 
 
 def test_step_stops_at_the_first_part_that_refuses_it():
     parts = [Election(name=COMMON.name), Election(name=NORTH.name)]
     step = Mock(return_value=ActionResult(ActionOutcome.ACT_REFUSED))
-    assert election_sets.for_each_part(parts, step).outcome == ActionOutcome.ACT_REFUSED
+    assert for_each_part(Vote.of_set(CONGRESS), parts, step).outcome == ActionOutcome.ACT_REFUSED
     assert step.call_count == 1
     step = Mock(return_value=ActionResult(ActionOutcome.DONE))
-    assert election_sets.for_each_part(parts, step).outcome == ActionOutcome.DONE
+    assert for_each_part(Vote.of_set(CONGRESS), parts, step).outcome == ActionOutcome.DONE
     assert step.call_count == 2
 
 
 def test_no_ballots_are_deleted_while_a_part_is_being_counted(tmp_path):
     finished = Election(name=COMMON.name, state=ElectionState.PUBLISHED, finish_time={})
     counting = Election(name=NORTH.name, state=ElectionState.CLOSED)
+    congress = Vote.of_set(replace(CONGRESS, parts=(finished, counting)))
     client = Mock()
-    client.get_election.side_effect = NotFound("no such election")
-    client.find_set.return_value = replace(CONGRESS, parts=(finished, counting))
-    client.delete_election.return_value = ActionResult(ActionOutcome.ACT_REFUSED)
-    result, _ = deleting.delete(client, tmp_path, "congress")
-    assert result.outcome == ActionOutcome.ELECTION_OPEN
-    client.delete_election.assert_not_called()
+    client.delete_election.return_value = ActionResult(ActionOutcome.ELECTION_OPEN)
+    assert deleting.delete(client, tmp_path, congress).outcome == ActionOutcome.ELECTION_OPEN
+    client.delete_election.assert_called_once_with(NORTH.name, act_id=None)
 
     counting.finish_time.SetInParent()
-    deleting.delete(client, tmp_path, "congress")
+    deleting.delete(client, tmp_path, congress)
     client.delete_election.assert_called_with(COMMON.name, act_id=None)

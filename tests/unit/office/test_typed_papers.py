@@ -11,6 +11,7 @@ from quorate_counting.questions import YES_NO_GRADES, Question
 from quorate_office.paper import Poll, typed
 from quorate_office.paper.counting import answers_of
 from quorate_office.paper.sheet import read_sheet
+from quorate_office.votes.vote import Vote
 from quorate_proto.v1.election_pb2 import Election
 from support.samples.paper_polls import poll_of
 
@@ -75,7 +76,7 @@ def test_a_withdrawal_makes_no_paper_invalid():
 
 def expand(question, votes, valid):
     definition = Definition(title="t", groups=("g",), questions=(question,), ends_us=1)
-    poll = Poll(None, None, Election(), definition)
+    poll = Poll(None, None, Vote.of_election(Election()), definition)
     return typed.expand_totals(poll, votes, blank=1, spoilt=2, valid=valid, weight=3)
 
 

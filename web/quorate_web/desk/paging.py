@@ -4,9 +4,6 @@ import math
 from collections.abc import Callable, Sequence
 from typing import Generic, NamedTuple, TypeVar
 
-from quorate_client import ElectionState
-from quorate_office.election_sets import join_parts
-from quorate_proto.v1.election_pb2 import Election
 from quorate_web.desk.request import DeskContext
 
 T = TypeVar("T")
@@ -15,7 +12,6 @@ PAGE_SIZE = 1000
 ROWS_SHOWN = 50
 """Rows on one page of a table."""
 _MAX_PAGE_DIGITS = 9
-CURRENT = frozenset({ElectionState.OPEN, ElectionState.ANNOUNCED})
 
 
 class TablePage(NamedTuple, Generic[T]):
@@ -44,12 +40,3 @@ def fetch_page(
         number = last
         rows, total = fetch((last - 1) * size, size)
     return TablePage(rows, number, last, total)
-
-
-async def current_elections(ctx: DeskContext) -> list[Election]:
-    """Return the elections that are open or will open. A set stands for its parts."""
-    elections = ctx.client.list_elections(page_size=PAGE_SIZE, past_decisions=False)
-    current = [election async for election in elections if election.state in CURRENT]
-    if any(election.part_of for election in current):
-        return await ctx.desk.run(lambda client: join_parts(client, current))
-    return current

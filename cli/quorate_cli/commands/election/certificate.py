@@ -15,14 +15,15 @@ from quorate_client import Client
 from quorate_client.files.output import CERTIFICATE, write_output
 from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH, Certificate
 from quorate_counting.publishing.export import write_certificate_page
-from quorate_office.election_sets import find_whole, require_announced
 from quorate_office.i18n import Edge, translations
 from quorate_office.organisation.operator_site import operator_site
 from quorate_office.publishing import fetch_publication, with_tellers, word_certificate
 from quorate_office.results.code_count import count_in_folder
 from quorate_office.results.named_votes import find_roll_call
-from quorate_office.results.parts import certificate_of_set, list_parts
+from quorate_office.results.parts import join_certificates, list_parts
 from quorate_office.results.rounds import with_rounds
+from quorate_office.votes.lookup import look_up_or_none
+from quorate_office.votes.steps import require_announced
 
 
 def _check_organisation(value: str) -> str:
@@ -105,19 +106,18 @@ def certificate(  # noqa: PLR0913 - one argument per option
         )
 
     with settings.client() as client:
-        election_set = find_whole(client, name)
-        if election_set is None:
-            words = certify(client, name)
-        else:
-            require_announced(election_set)
-            if not election_set.standing:
-                raise rejected("ELECTION_ANNULLED", election_set.as_election().annulled_because)
-            parts = [
-                certify(client, part) if isinstance(part, str) else part
-                for part in list_parts(client, election_set)
-            ]
-            gettext = translations(language_tag, stored.conventions.shares_word).gettext
-            words = certificate_of_set(election_set, parts, gettext)
+        vote = look_up_or_none(client, name)
+        if vote is None:
+            raise rejected("ELECTION_NOT_FOUND")
+        require_announced(vote)
+        if vote.is_annulled:
+            raise rejected("ELECTION_ANNULLED", vote.annulled_because)
+        parts = [
+            certify(client, part) if isinstance(part, str) else part
+            for part in list_parts(client, vote)
+        ]
+    gettext = translations(language_tag, stored.conventions.shares_word).gettext
+    words = join_certificates(vote, parts, gettext)
     page = write_certificate_page(words, language_tag)
     if to is None:
         console.print_bytes(page)

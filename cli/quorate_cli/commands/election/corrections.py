@@ -27,14 +27,15 @@ from quorate_cli.output.outcomes import Rejected, rejected
 from quorate_cli.output.roll import part_note
 from quorate_client import ActionOutcome, NotFound
 from quorate_counting.definition import LASTING_CODES
-from quorate_office.election_sets import election_or_set
 from quorate_office.elections import corrections
 from quorate_office.roll import members
 from quorate_office.roll.credentials import CODES_FILE, CodeList
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates.announced import Electorate, Replaced
-from quorate_office.roll.electorates.sets import SetElectorate, whole_electorate
+from quorate_office.roll.electorates.sets import SetElectorate
+from quorate_office.roll.latecomers import second_ballots
 from quorate_office.roll.voter_counts import list_scale
+from quorate_office.votes.lookup import look_up
 
 ElectionArgument = Annotated[str, name_argument("ELECTION", "The election's or meeting's name.")]
 MemberArgument = Annotated[
@@ -77,7 +78,8 @@ def admit(  # noqa: PLR0913 - a new member has that many properties
     code_list = load_codes(codes)
     with settings.client() as client:
         votes = members.read_weight(client, code_list, weight or "") if new else 1
-        electorate = whole_electorate(corrections.require_electorate(client, code_list, election))
+        vote = look_up(client, election, meetings=True).with_siblings
+        electorate = corrections.require_electorate(client, code_list, vote)
         new_member = None
         if new:
             login = name
@@ -94,10 +96,10 @@ def admit(  # noqa: PLR0913 - a new member has that many properties
             scale = list_scale(Directory(client, code_list))
             console.print_note(part_note(votes, scale._replace(total=scale.total + votes)))
         if new or _lacks_ballot(electorate, login):
-            warn_of_kept_ballots(client, login, outside=electorate)
+            warn_of_kept_ballots(login, second_ballots(client, vote, login))
             confirm(f"Let {login} vote in {election}? This cannot be undone.", yes=yes)
         with changing_roll(settings):
-            member, is_new = corrections.admit(client, code_list, election, login, new=new_member)
+            member, is_new = corrections.admit(client, code_list, vote, login, new=new_member)
         if isinstance(electorate, SetElectorate):
             print_other_ballots(member.login_id, electorate.other_ballots(member.login_id))
     if is_new:
@@ -154,10 +156,11 @@ def replace_code(
     """
     code_list = load_codes(codes)
     with settings.client() as client:
-        electorate = whole_electorate(corrections.require_electorate(client, code_list, election))
+        vote = look_up(client, election, meetings=True).with_siblings
+        electorate = corrections.require_electorate(client, code_list, vote)
         login = corrections.find_login(electorate, name)
         with interrupt_hint(settings.election_command("show", election)):
-            new_code = corrections.replace_code(client, code_list, election, login)
+            new_code = corrections.replace_code(client, code_list, vote, login)
     print_other_codes(new_code)
     replaced = new_code.here.outcome
     if replaced is None:
@@ -196,13 +199,14 @@ def dispute(
     """
     code_list = load_codes(codes)
     with settings.client() as client:
-        electorate = corrections.require_electorate(client, code_list, election)
+        vote = look_up(client, election, as_officer=True, meetings=True)
+        electorate = corrections.require_electorate(client, code_list, vote)
         login = corrections.find_login(electorate, name)
-        is_marked = corrections.is_marked(client, electorate, election, login)
+        is_marked = corrections.is_marked(client, vote.standing, login)
         disputed = "paper mark" if is_marked else "ballot"
         confirm(f"Record that {login} disputes their {disputed}? This cannot be undone.", yes=yes)
         with interrupt_hint(settings.election_command("show", election)):
-            outcome = require_done(corrections.record_dispute(client, code_list, election, login))
+            outcome = require_done(corrections.record_dispute(client, code_list, vote, login))
     effect = "stays" if is_marked else "still counts"
     console.print_result(
         {"election": election, "outcome": outcome, "voter": login},
@@ -228,9 +232,10 @@ def notice(
     """
     repeated_id = action_id(request_id_hex)
     with settings.client() as client:
+        vote = look_up(client, election)
         confirm(f"Put this notice on the ballot of {election}? It cannot be removed.", yes=yes)
         with interrupt_hint(settings.election_command("show", election)):
-            result = corrections.post_notice(client, election, text, action_id=repeated_id)
+            result = corrections.post_notice(client, vote, text, action_id=repeated_id)
     if result.outcome == ActionOutcome.ELECTION_CLOSED and not result.refused_because:
         raise rejected("ELECTION_CLOSED", "to add to its result, see `quorate election remark`")
     outcome = require_done(result)
@@ -257,13 +262,13 @@ def remark(
     """
     repeated_id = action_id(request_id_hex)
     with settings.client() as client:
-        listed = election_or_set(client, election)
+        vote = look_up(client, election)
         confirm(f"Add this remark to the result of {election}? It cannot be removed.", yes=yes)
         with interrupt_hint(settings.election_command("show", election)):
             outcome = require_done(
-                corrections.add_remark(client, election, text, action_id=repeated_id)
+                corrections.add_remark(client, vote, text, action_id=repeated_id)
             )
-    mail_arguments = with_names(settings.flags(), listed.meeting or listed.part_of or election)
+    mail_arguments = with_names(settings.flags(), vote.whole)
     mail_command = command_line("quorate", "mail", "results", *mail_arguments)
     console.print_result(
         {"election": election, "outcome": outcome},

@@ -19,6 +19,7 @@ from quorate_client.api.deletion import SECOND, retention_seconds
 from quorate_client.purging import wait_for_purge
 from quorate_client.validation import parse_duration
 from quorate_office.elections import deleting
+from quorate_office.votes.lookup import look_up
 from quorate_proto.v1.election_pb2 import Election
 
 _UNIT_SECONDS = {"day": 86_400, "hour": 3_600, "minute": 60, "second": 1}
@@ -40,39 +41,39 @@ def delete(
     """
     repeated_id = action_id(request_id_hex)
     with settings.client() as client:
-        plan = deleting.plan_deletion(client, name)
-        if not (yes or repeated_id or plan.election.HasField("delete_time")):
+        vote = look_up(client, name)
+        plan = deleting.plan_deletion(client, vote)
+        if not (yes or repeated_id or vote.is_deleted):
             console.print_note(*_warnings(settings, plan))
             confirm(f"Delete the ballots of {name}? This cannot be undone.", yes=False)
         with interrupt_hint(settings.election_command("show", name)):
-            result, was_deleted = deleting.delete(client, Path(), name, action_id=repeated_id)
+            result = deleting.delete(client, Path(), vote, action_id=repeated_id)
         if result.outcome == ActionOutcome.ELECTION_OPEN:
             raise Rejected("ELECTION_OPEN", "it is not counted yet; try again in a moment")
         require_done(result)
         remains = [*plan.remains(), *_await_purge(client, name)]
 
-    verb = "already deleted" if was_deleted else "deleted"
+    verb = "already deleted" if vote.is_deleted else "deleted"
     lines = [f"{verb}: the ballots of {name}, and who voted"]
     if plan.takes_attendance:
-        meeting = plan.election.meeting
-        lines.append(f"deleted: the attendance and the proxies of the meeting {meeting}")
+        lines.append(f"deleted: the attendance and the proxies of the meeting {vote.meeting}")
     lines.append("What remains:")
     lines += [f"  - {remnant}" for remnant in remains]
-    outcome = "ALREADY_DELETED" if was_deleted else "DELETED"
+    outcome = "ALREADY_DELETED" if vote.is_deleted else "DELETED"
     document = {"election": name, "outcome": outcome, "remains": remains}
     console.print_result(document, *lines, as_json=settings.json)
 
 
 def _warnings(settings: Settings, plan: deleting.Deletion) -> Iterator[str]:
     """Yield lines on what the officer may want to save first."""
-    election = plan.election
+    vote = plan.vote
     yield "The result stays. No receipt can be checked any more, and nobody can recount."
-    if election.sealed:
-        words = with_names(settings.flags(), election.name)
+    if vote.is_sealed:
+        words = with_names(settings.flags(), vote.name)
         yield "An audit needs the record, which the nodes will no longer have. To save it:"
         yield f"  {command_line('quorate', 'record', 'fetch', *words)}"
     if plan.takes_attendance:
-        words = with_names([*settings.flags(), "--output", "minutes.html"], election.meeting)
+        words = with_names([*settings.flags(), "--output", "minutes.html"], vote.meeting)
         yield "This is the meeting's last vote, so its attendance and proxies go too. To save them:"
         yield f"  {command_line('quorate', 'meeting', 'minutes', *words)}"
 

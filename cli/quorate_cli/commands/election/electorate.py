@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Annotated
 
 from quorate_cli.commands.election.corrections import ElectionArgument
-from quorate_cli.options.actions import action_id, interrupt_hint, require_done
+from quorate_cli.options.actions import action_id, interrupt_hint, require_done, require_vote
 from quorate_cli.options.codes import CodesOption, load_codes
 from quorate_cli.options.common import RequestIdOption, Settings, file_option, with_settings
 from quorate_cli.options.mail_account import UrlOption, as_option_error
@@ -28,6 +28,7 @@ from quorate_office.roll.electorates import export
 from quorate_office.roll.electorates.announced import Electorate
 from quorate_office.roll.electorates.sets import SetElectorate
 from quorate_office.roll.shares.units import weight_unit
+from quorate_office.votes.lookup import look_up
 from quorate_proto.v1.roll_pb2 import Voter
 
 OutputOption = Annotated[Path, file_option("--output", "The file to write.", "FILE.csv")]
@@ -83,7 +84,8 @@ def voters(settings: Settings, election: ElectionArgument, codes: CodesOption = 
     Example: quorate election voters board
     """
     with settings.client() as client:
-        electorate = corrections.require_electorate(client, load_codes(codes), election)
+        vote = look_up(client, election, meetings=True)
+        electorate = corrections.require_electorate(client, load_codes(codes), vote)
         is_meeting = electorate.is_meeting and electorate.name == election
         voted = None if is_meeting else electorate.voted(election)
         entries = list(electorate.entries())
@@ -157,7 +159,8 @@ def codes_(
     Example: quorate election codes board --output board-codes.csv
     """
     with settings.client() as client:
-        electorate = corrections.require_electorate(client, load_codes(codes), election)
+        vote = look_up(client, election, meetings=True)
+        electorate = corrections.require_electorate(client, load_codes(codes), vote)
         letters = electorate.letters()
     write_output(output, export.format_codes(letters, weight_unit(electorate.codes)))
     _print_written(settings, election, output, len(letters))
@@ -172,7 +175,8 @@ def electorate_(settings: Settings, election: ElectionArgument, output: OutputOp
     Example: quorate election electorate board --output board-voters.csv
     """
     with settings.client() as client:
-        electorate = corrections.require_electorate(client, load_codes(None), election)
+        vote = look_up(client, election, meetings=True)
+        electorate = corrections.require_electorate(client, load_codes(None), vote)
         if isinstance(electorate, SetElectorate):
             parts = ", ".join(quoted(part.name) for part in electorate.parts)
             raise LocalError(f"each part has its own record and voters; name one of these: {parts}")
@@ -225,8 +229,9 @@ def disclose(
     """
     repeated_id = action_id(request_id_hex)
     with settings.client() as client:
+        vote = require_vote(client, election, meetings=True)
         confirm(f"Let anybody read {election}? This cannot be undone.", yes=yes)
         with interrupt_hint(["log", *settings.flags()]):
-            outcome = require_done(corrections.disclose(client, election, action_id=repeated_id))
+            outcome = require_done(corrections.disclose(client, vote, action_id=repeated_id))
     document = {"election": election, "outcome": outcome}
     console.print_result(document, f"public: {election}", as_json=settings.json)

@@ -10,6 +10,7 @@ from typing import Annotated, NamedTuple
 
 import typer
 
+from quorate_cli.commands.election.next_step import next_hint
 from quorate_cli.commands.election.sealed_setup import describe_named_voters, relay_files
 from quorate_cli.options import prompts
 from quorate_cli.options.actions import interrupt_hint, require_done
@@ -25,9 +26,8 @@ from quorate_cli.output.progress import electorate_progress
 from quorate_cli.output.times import format_time
 from quorate_client import Client, LocalError, SealedElection, SealedStage
 from quorate_counting.publishing.publication import Publication
-from quorate_office.election_sets import find_whole
 from quorate_office.elections.capacity import setup_warnings
-from quorate_office.results.fetching import find_publication
+from quorate_office.elections.status import Status, read_status
 from quorate_office.sealed import announcing, key_holder, setups
 from quorate_office.sealed.announcing import Announcement
 from quorate_office.sealed.election_key import (
@@ -40,7 +40,9 @@ from quorate_office.sealed.election_key import (
 )
 from quorate_office.sealed.restored import require_resumed
 from quorate_office.sealed.setup_folder import SetupFolder
+from quorate_office.votes.lookup import look_up
 from quorate_proto.signing.encoding import FieldReader, from_json
+from quorate_proto.v1.election_pb2 import Election
 from quorate_record.formats.definition import Definition, format_fingerprint, needs_weights
 
 _VOTING = {SealedStage.ANNOUNCED, SealedStage.READY, SealedStage.OPEN}
@@ -249,17 +251,16 @@ def open_(  # noqa: PLR0913 - one argument per option
     Example: quorate election open board
     """
     with settings.client() as client:
-        election, key = key_holder.find_held(client, Path(), name)
+        vote = look_up(client, name)
+        election, key = key_holder.find_held(client, Path(), vote)
         election = key_holder.await_board(client, election)
-        election_set = find_whole(client, name)
-        parts = [part.name for part in election_set.standing] if election_set else [name]
         passphrase = ""
         is_new = election.stage in {SealedStage.OPENING, SealedStage.COUNTED}
         if is_new:
             require_resumed(election)
             confirm(f"Open the ballots of {name}, and publish the result?", yes=yes)
-            if any(_has_unopened_ballots(client, part) for part in parts):
-                wanted = key_holder.wanted_key(client, name)
+            if any(_has_unopened_ballots(client, part) for part in vote.standing):
+                wanted = key_holder.wanted_key(client, vote)
                 passphrase = _prepare_key(key, wanted, backup, words_from)
         elif election.stage in _VOTING:
             problem = f"voting ends at {format_time(election.ends)}"
@@ -271,15 +272,15 @@ def open_(  # noqa: PLR0913 - one argument per option
             electorate_progress("steps", shown=not settings.json) as report,
         ):
             result = key_holder.open_and_publish(
-                client, Path(), name, passphrase, never_opened=never_opened, progress=report
+                client, Path(), vote, passphrase, never_opened=never_opened, progress=report
             )
             require_done(result)
-        openings = [_read_opening(client, part) for part in parts]
-    _print_opening(settings, name, openings, is_new=is_new)
+        status = read_status(client, look_up(client, name))
+    _print_opening(settings, status, is_new=is_new)
 
 
-def _has_unopened_ballots(client: Client, name: str) -> bool:
-    election = setups.find_sealed(client, name)
+def _has_unopened_ballots(client: Client, part: Election) -> bool:
+    election = setups.require_sealed(client, part)
     return election.stage in {*_VOTING, SealedStage.CLOSED} or bool(election.response.waits_for)
 
 
@@ -298,29 +299,26 @@ class _Opening(NamedTuple):
         return [question.id for question in self.publication.undecided] if self.publication else []
 
 
-def _read_opening(client: Client, name: str) -> _Opening:
-    return _Opening(setups.find_sealed(client, name), find_publication(client, name))
-
-
-def _print_opening(
-    settings: Settings, name: str, openings: Sequence[_Opening], *, is_new: bool
-) -> None:
+def _print_opening(settings: Settings, status: Status, *, is_new: bool) -> None:
     """Report the published result: what was not counted, and the officer's next steps."""
+    name = status.vote.name
+    openings = [_Opening(part.sealed, part.publication) for part in status.standing if part.sealed]
     verb = "opened, checked and published" if is_new else "already published"
     lines = [f"{verb}: the result of {name}"]
     for opening in openings:
-        part = opening.election.definition.title
-        prefix = "" if part == name else f"{part}: "
+        title = opening.election.definition.title
+        prefix = "" if title == name else f"{title}: "
         lines += [prefix + line for line in _uncounted_lines(opening)]
     lines.append(f"See it: {command_line('quorate', *settings.election_command('result', name))}")
 
-    provisional = [opening for opening in openings if opening.election.stage != SealedStage.FINAL]
-    for election, publication in provisional:
-        if publication is not None and publication.has_unreviewed:
-            words = settings.election_command("write-ins", election.definition.title)
-            verb = "First review" if publication.awaits_review else "You may review"
+    if status.next_step == "casting-vote":
+        lines.append(f"First record the casting vote: {next_hint(settings, status)}")
+    for part in status.standing:
+        if part.may_review:
+            words = settings.election_command("write-ins", part.election.name)
+            verb = "First review" if part.awaits_review else "You may review"
             lines.append(f"{verb} the write-ins: {command_line('quorate', *words)}")
-    if provisional:
+    if "confirm" in status.steps:
         mail_command = command_line(
             "quorate", "mail", "results", *with_names(settings.flags(), name)
         )
@@ -330,7 +328,7 @@ def _print_opening(
     document = {
         "election": name,
         "outcome": "DONE" if is_new else "UNCHANGED",
-        "stage": (provisional or openings)[0].election.stage.name,
+        "stage": status.slowest.stage,
         "withheld": [weight for opening in openings for weight in opening.withheld],
         "undecided": [question for opening in openings for question in opening.undecided],
     }

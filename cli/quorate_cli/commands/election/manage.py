@@ -7,7 +7,14 @@ from typing import Annotated
 
 import typer
 
-from quorate_cli.options.actions import action_id, interrupt_hint, require_done, retry_hint
+from quorate_cli.commands.election.next_step import provisional_lines
+from quorate_cli.options.actions import (
+    action_id,
+    interrupt_hint,
+    require_done,
+    require_vote,
+    retry_hint,
+)
 from quorate_cli.options.common import (
     EndOption,
     ForOption,
@@ -28,7 +35,7 @@ from quorate_cli.options.prompts import (
     load_optional_voter,
 )
 from quorate_cli.output import console
-from quorate_cli.output.console import command_line, with_names
+from quorate_cli.output.console import with_names
 from quorate_cli.output.outcomes import Rejected, require_outcome
 from quorate_cli.output.times import format_iso, format_time
 from quorate_client import (
@@ -36,18 +43,16 @@ from quorate_client import (
     ActionResult,
     Client,
     ExtendElectionOutcome,
-    NotFound,
     QuorateError,
     UsageError,
     new_request_id,
 )
-from quorate_counting.publishing.corrections import swayed_by_disputes
-from quorate_office.election_sets import election_or_set, find_set, standing_names
 from quorate_office.elections import manage
 from quorate_office.elections.closing import doubt_about_closing, paper_deadline_after_closing
-from quorate_office.elections.drafting import election_or_empty
-from quorate_office.publishing import find_publication
+from quorate_office.elections.status import read_status
 from quorate_office.refusal import describe_awaited_paper
+from quorate_office.votes.lookup import look_up, read_details
+from quorate_office.votes.vote import Vote
 from quorate_proto.signing.actions import ID_BYTES
 
 _HELD = (
@@ -79,13 +84,13 @@ def extend(  # noqa: PLR0913 - two ways to say when
     with settings.client() as client:
         if repeated_id is None:
             ends = future_end_time(client, end, duration)
-        election = election_or_set(client, name)
-        old_end = election.end_time.ToDatetime(UTC)
-        if voter_key is None and election.sealed:
+        vote = look_up(client, name)
+        old_end = vote.ends
+        if voter_key is None and vote.is_sealed:
             with interrupt_hint(settings.election_command("status", name)):
-                outcome = _extended(manage.extend(client, name, ends, action_id=repeated_id))
+                outcome = _extended(manage.extend(client, vote, ends, action_id=repeated_id))
         elif voter_key is None:
-            outcome = _extend_as_officer(client, settings, name, ends, action_id(request_id_hex))
+            outcome = _extend_as_officer(client, settings, vote, ends, action_id(request_id_hex))
         else:
             with interrupt_hint(settings.election_command("show", name)):
                 answer = client.extend_election(
@@ -101,7 +106,7 @@ def extend(  # noqa: PLR0913 - two ways to say when
                 f"and you gave {format_time(ends)}; --for counts from now",
             )
         if repeated_id is not None:  # the first request's end stands, or a later one
-            ends = election_or_set(client, name).end_time.ToDatetime(UTC)
+            ends = look_up(client, name).ends
     document = {"election": name, "outcome": outcome, "end_time": format_iso(ends)}
     message = f"extended: {name}, open until {format_time(ends)}"
     if ends != old_end:
@@ -110,15 +115,16 @@ def extend(  # noqa: PLR0913 - two ways to say when
 
 
 def _extend_as_officer(
-    client: Client, settings: Settings, name: str, ends: datetime, repeated_id: bytes | None
+    client: Client, settings: Settings, vote: Vote, ends: datetime, repeated_id: bytes | None
 ) -> str:
     """Extend a plain election. If the outcome is unknown, the error says how to repeat it."""
+    name = vote.name
     attempt_id = repeated_id or new_request_id()[:ID_BYTES]
     again = with_names(["--end", format_iso(ends), "--request-id", attempt_id.hex()], name)
     with retry_hint(
         settings, settings.election_command("show", name), "election", "extend", *again
     ):
-        return _extended(manage.extend(client, name, ends, action_id=attempt_id))
+        return _extended(manage.extend(client, vote, ends, action_id=attempt_id))
 
 
 def _extended(result: ActionResult) -> str:
@@ -143,38 +149,40 @@ def close(
     Example: quorate election close board
     """
     repeated_id = action_id(request_id_hex)
-    if repeated_id is None and (yes or in_terminal()):
-        with settings.client() as client:
-            if doubt := doubt_about_closing(client, name):
+    with settings.client() as client:
+        vote = require_vote(client, name)
+        if repeated_id is None and (yes or in_terminal()):
+            if doubt := doubt_about_closing(client, vote):
                 console.warn(*doubt.messages)
-            _note_paper_deadline(client, name)
-    confirm(f"End {name} now? Nobody can vote afterwards.", yes=yes or repeated_id is not None)
-    with settings.client() as client, interrupt_hint(settings.election_command("show", name)):
+            _note_paper_deadline(client, vote)
+        confirm(f"End {name} now? Nobody can vote afterwards.", yes=yes or repeated_id is not None)
         is_confirmed = yes or repeated_id is None  # a repeat was not asked
-        result = manage.close(client, name, despite_objection=is_confirmed, action_id=repeated_id)
+        with interrupt_hint(settings.election_command("show", name)):
+            result = manage.close(
+                client, vote, despite_objection=is_confirmed, action_id=repeated_id
+            )
         document: dict[str, object] = {"election": name, "outcome": require_done(result)}
         lines = [f"closed: {name}"]
         with suppress(QuorateError):  # it is closed all the same
-            election = election_or_set(client, name)
-            if election.held:
+            closed = look_up(client, name)
+            if closed.held:
                 document["held"] = True
                 lines.append(_HELD)
-            if election.paper.awaited:
-                lines.append(f"next: {describe_awaited_paper(election)}")
-                document["paper_deadline"] = format_iso(election.paper.deadline.ToDatetime(UTC))
+            if closed.paper.awaited:
+                lines.append(f"next: {describe_awaited_paper(closed.paper)}")
+                document["paper_deadline"] = format_iso(closed.paper.deadline.ToDatetime(UTC))
     console.print_result(document, *lines, as_json=settings.json)
 
 
-def _note_paper_deadline(client: Client, name: str) -> None:
-    with suppress(NotFound):  # closing it reports that
-        [first, *_] = standing_names(client, name)  # a set's parts have the same deadline
-        details = client.get_election_details(first, as_officer=True)
-        if new_deadline := paper_deadline_after_closing(details):
-            planned = format_time(details.election.paper.deadline.ToDatetime(UTC))
-            console.print_note(
-                f"note: ending it now moves the deadline for paper ballots to "
-                f"{format_time(new_deadline)}, from {planned}"
-            )
+def _note_paper_deadline(client: Client, vote: Vote) -> None:
+    if not vote.has_paper:
+        return
+    if new_deadline := paper_deadline_after_closing(read_details(client, vote, vote.leading)):
+        planned = format_time(vote.paper.deadline.ToDatetime(UTC))
+        console.print_note(
+            f"note: ending it now moves the deadline for paper ballots to "
+            f"{format_time(new_deadline)}, from {planned}"
+        )
 
 
 @with_settings
@@ -192,10 +200,11 @@ def publish(settings: Settings, name: NameArgument, request_id_hex: RequestIdOpt
     repeated_id = action_id(request_id_hex)
     lines = [f"published: the result of {name}"]
     with settings.client() as client, interrupt_hint(settings.election_command("show", name)):
-        if election_or_empty(client, standing_names(client, name)[0]).sealed:
-            confirm_command = command_line("quorate", *settings.election_command("confirm", name))
-            lines.append(f"It is provisional until you confirm it: {confirm_command}")
-        outcome = require_done(manage.publish(client, name, action_id=repeated_id))
+        vote = require_vote(client, name)
+        outcome = require_done(manage.publish(client, vote, action_id=repeated_id))
+        if vote.is_sealed:
+            with suppress(QuorateError):  # it is published all the same
+                lines += provisional_lines(settings, read_status(client, look_up(client, name)))
     console.print_result({"election": name, "outcome": outcome}, *lines, as_json=settings.json)
 
 
@@ -236,7 +245,8 @@ def annul(
     repeated_id = action_id(request_id_hex)
     confirm(f"Annul {name}? Its ballots will be discarded.", yes=yes or repeated_id is not None)
     with settings.client() as client, interrupt_hint(settings.election_command("show", name)):
-        ended = manage.annul(client, Path(), name, reason, action_id=repeated_id)
+        vote = require_vote(client, name, removed=True)
+        ended = manage.annul(client, Path(), vote, reason, action_id=repeated_id)
         from quorate_cli.options import untold  # noqa: PLC0415 - it loads all of the mail
 
         untold.warn_of_untold_annulment(client, name)
@@ -266,25 +276,22 @@ def confirm_outcome(settings: Settings, name: NameArgument, yes: YesOption = Fal
     Example: quorate election confirm board
     """
     with settings.client() as client:
-        for question in manage.plan_confirmation(client, name):
+        vote = look_up(client, name)
+        status = read_status(client, vote)
+        manage.check_confirmation(status)
+        for question in status.tied:
             console.print_note(
-                f"note: the motion {question} is tied, and stays so unless you first run "
+                f"note: the motion {question.id} is tied, and stays so unless you first run "
                 "`quorate election casting-vote`"
             )
-        for part in standing_names(client, name):
-            publication = find_publication(client, part)
-            if publication is None:
-                continue
-            if publication.has_unreviewed:
-                console.print_note(
-                    "note: the write-ins count for nobody unless you first run "
-                    "`quorate election write-ins`"
-                )
-            for swayed in swayed_by_disputes(publication):
-                console.print_note(
-                    f"note: disputed votes may have changed the outcome of {swayed.id}"
-                )
-        if until := manage.open_to_complaints_until(client, name):
+        if status.may_review:
+            console.print_note(
+                "note: the write-ins count for nobody unless you first run "
+                "`quorate election write-ins`"
+            )
+        for swayed in status.disputed:
+            console.print_note(f"note: disputed votes may have changed the outcome of {swayed.id}")
+        if until := manage.open_to_complaints_until(client, status):
             console.print_note(
                 f"note: complaints may come until {format_time(until)}; "
                 "the cluster refuses a confirmation before then (an election that is announced "
@@ -292,10 +299,10 @@ def confirm_outcome(settings: Settings, name: NameArgument, yes: YesOption = Fal
             )
         confirm(f"Confirm the outcome of {name}? This cannot be undone.", yes=yes)
         with interrupt_hint(settings.election_command("status", name)):
-            ended = manage.confirm(client, Path(), name)
+            ended = manage.confirm(client, Path(), vote)
         advice = _key_advice(ended)
-        if not ended.is_key_spent and (election_set := find_set(client, name)):
-            advice = f"Keep the key until all of {election_set.name} is confirmed."
+        if not ended.is_key_spent and status.slowest.has_key_holder and not vote.meeting:
+            advice = f"Keep the key until all of {vote.whole} is confirmed."
     document = {"election": name, "outcome": require_done(ended.act)}
     console.print_result(document, f"confirmed: {name}", advice, as_json=settings.json)
 

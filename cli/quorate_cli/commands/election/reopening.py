@@ -15,6 +15,7 @@ from quorate_cli.output import console
 from quorate_cli.output.console import command_line, with_names
 from quorate_cli.output.times import format_iso, format_time
 from quorate_office.elections import restores
+from quorate_office.votes.lookup import look_up
 
 
 @with_mail_options
@@ -43,7 +44,7 @@ def reopen(  # noqa: PLR0913 - two ways to say when
         )
         confirm(question, yes=yes)
         with interrupt_hint(settings.election_command("show", name)):
-            reopened = restores.reopen(client, name, ends)
+            reopened = restores.reopen(client, look_up(client, name), ends)
     require_done(reopened.act)
 
     message = f"reopened: {name}, open until {format_time(ends)}"

@@ -13,7 +13,7 @@ from quorate_cli.output import console
 from quorate_cli.output.console import command_line, with_names
 from quorate_cli.output.times import format_iso, format_time
 from quorate_client import ElectionState, SealedElection
-from quorate_proto.v1.election_pb2 import Election
+from quorate_office.votes.vote import Vote
 
 
 @with_settings
@@ -63,7 +63,7 @@ def restored_(
     console.print_result(document, *lines, as_json=settings.json)
 
 
-def _next_steps(settings: Settings, election: Election) -> Iterator[str]:
+def _next_steps(settings: Settings, election: Vote) -> Iterator[str]:
     """Yield an affected election's state, and the commands for it."""
     name = election.name
 
@@ -79,7 +79,7 @@ def _next_steps(settings: Settings, election: Election) -> Iterator[str]:
         yield f"  to publish it, without a decision where ballots may lack: {command('publish')}"
     elif election.state == ElectionState.OPEN:
         mail = command_line("quorate", "mail", "restore", *with_names(settings.flags(), name))
-        yield f"open: {name}, until {format_time(election.end_time.ToDatetime(UTC))}"
+        yield f"open: {name}, until {format_time(election.ends)}"
         yield f"  to tell the members: {mail}"
     else:
         yield f"may have lost ballots: {name}; see {command('show')}"

@@ -1,8 +1,7 @@
 """`quorate election result`: a result as a table or a file, or the ballots themselves."""
 
 import json
-from collections.abc import Callable, Iterable, Sequence
-from contextlib import suppress
+from collections.abc import Iterable, Sequence
 from enum import StrEnum
 from pathlib import Path
 from typing import Annotated
@@ -17,15 +16,19 @@ from quorate_cli.options.common import (
 )
 from quorate_cli.options.prompts import ReaderOption, VoterKeyOption, read_as_voter
 from quorate_cli.output import console
-from quorate_cli.output.console import command_line, with_names
 from quorate_cli.output.outcomes import Deleted, rejected, require_available
-from quorate_client import Client, ElectionSet, GetResultsOutcome, NotFound, Results
+from quorate_client import Client
 from quorate_client.files.output import BALLOTS, RESULT, check_output, write_output
 from quorate_counting.display import visible
-from quorate_counting.publishing.data_export import write_csv, write_json
+from quorate_counting.publishing.data_export import write_json
 from quorate_counting.publishing.publication import Publication
 from quorate_office.refusal import describe_awaited_paper
 from quorate_office.results.fetching import fetch_publication
+from quorate_office.results.files import write_result
+from quorate_office.votes.lookup import look_up_or_none
+from quorate_office.votes.steps import require_announced
+from quorate_office.votes.vote import Vote
+from quorate_proto.v1.election_pb2 import Election
 
 
 class Format(StrEnum):
@@ -40,10 +43,6 @@ class Format(StrEnum):
 
 
 _BALLOT_FORMATS = {Format.BLT, Format.ABIF}
-_WRITERS: dict[Format, Callable[[Publication], bytes]] = {
-    Format.JSON: write_json,
-    Format.CSV: write_csv,
-}
 
 
 @with_settings
@@ -94,18 +93,19 @@ def result(  # noqa: PLR0913 - as many ways to write it
     if to is not None:
         check_output(to, kind)  # now, since --wait may take days
     with settings.client() as client:
-        results = _get_results(client, name, wait=wait)
-        is_missing = results.outcome == GetResultsOutcome.ELECTION_NOT_FOUND
-        if is_missing and (election_set := client.find_set(name)):
-            content = _of_set(client, election_set, form, question, wait=wait)
+        vote = look_up_or_none(client, name)
+        if vote is None:
+            raise rejected("ELECTION_NOT_FOUND")
+        require_announced(vote)
+        publications = [_publication(client, part, form, wait=wait) for part in vote.standing]
+        if form in _BALLOT_FORMATS:
+            content = _ballots(client, publications, form, question)
+        elif form in {Format.TABLE, Format.JSON} and _may_see_names(settings, publications[0]):
+            content = _with_names(client, publications[0], form)
+        elif form is Format.TABLE:
+            content = _tables(vote, publications)
         else:
-            publication = _publication(client, name, results, form)
-            if form in _BALLOT_FORMATS:
-                content = _ballots(client, [publication], form, question)
-            elif form in {Format.TABLE, Format.JSON} and _may_see_names(settings, publication):
-                content = _with_names(client, publication, form)
-            else:
-                content = _totals(publication, form)
+            content = write_result(publications, form, vote)
     if to is None:
         console.print_bytes(content)
     else:
@@ -113,19 +113,12 @@ def result(  # noqa: PLR0913 - as many ways to write it
         console.print_note(f"written: {to}")
 
 
-def _get_results(client: Client, name: str, *, wait: bool) -> Results:
-    if not wait:
-        return client.get_results(name)
-    with suppress(NotFound):  # the result's outcome reports it
-        election = client.get_election(name)
-        if election.paper.awaited:
-            console.print_note(f"note: {describe_awaited_paper(election)}")
-    return client.wait_results(name)
-
-
-def _publication(client: Client, name: str, results: Results, form: Format) -> Publication:
+def _publication(client: Client, part: Election, form: Format, *, wait: bool) -> Publication:
+    if wait and part.paper.awaited:
+        console.print_note(f"note: {describe_awaited_paper(part.paper)}")
+    results = client.wait_results(part.name) if wait else client.get_results(part.name)
     require_available(results)
-    publication = fetch_publication(client, name, results)
+    publication = fetch_publication(client, part.name, results)
     if form is Format.TABLE or form is Format.HTML:  # the others are the signed result alone
         from quorate_office.results.rounds import with_rounds  # noqa: PLC0415 - only they need it
 
@@ -133,49 +126,17 @@ def _publication(client: Client, name: str, results: Results, form: Format) -> P
     return publication
 
 
-def _of_set(
-    client: Client, election_set: ElectionSet, form: Format, question_id: str | None, *, wait: bool
-) -> bytes:
-    """Return the results of all parts. Raises Rejected until each that stands has one."""
-    from quorate_office.election_sets import require_announced  # noqa: PLC0415 - only sets need it
-
-    require_announced(election_set)
-    if form is Format.HTML:
-        words = with_names([], election_set.name)
-        command = command_line("quorate", "election", "certificate", *words)
-        raise typer.BadParameter(f"for one page with all its ballots: {command}")
-    publications = [
-        _publication(client, part.name, _get_results(client, part.name, wait=wait), form)
-        for part in election_set.standing or election_set.parts
-    ]
-    if form in _BALLOT_FORMATS:
-        return _ballots(client, publications, form, question_id)
-    if form is Format.CSV:
-        return write_csv(*publications)
-    reasons = {
-        part.name: part.annulled_because for part in election_set.parts if part.annulled_because
-    }
-    if form is Format.TABLE:
-        annulled = [f"{visible(f'{name}: annulled: {why}')}\n" for name, why in reasons.items()]
-        return b"\n".join([*map(_part_table, publications), *map(str.encode, annulled)])
-    parts = [json.loads(write_json(publication)) for publication in publications]
-    parts += [
-        {"election": name, "outcome": "ELECTION_ANNULLED", "annulled_because": why}
-        for name, why in reasons.items()
-    ]
-    document = {"election": election_set.name, "outcome": "AVAILABLE", "parts": parts}
-    return (json.dumps(document, indent=2) + "\n").encode()
-
-
-def _totals(publication: Publication, form: Format) -> bytes:
-    """Return the result as everybody gets it."""
-    if form is Format.TABLE:
-        return _table(publication)
-    if form is Format.HTML:
-        from quorate_counting.publishing.export import write_page  # noqa: PLC0415 - loads Jinja
-
-        return write_page(publication)
-    return _WRITERS[form](publication)
+def _tables(vote: Vote, publications: Sequence[Publication]) -> bytes:
+    """Return each part's table below its name. One election's has the name only at its end."""
+    tables = list[bytes]()
+    for publication in publications:
+        heading = "" if publication.name == vote.name else f"=== {visible(publication.name)} ===\n"
+        tables.append(heading.encode() + _table(publication))
+    for part in vote.parts:
+        if part.annulled_because:
+            line = visible(f"{part.name}: annulled: {part.annulled_because}")
+            tables.append(f"{line}\n".encode())
+    return b"\n".join(tables)
 
 
 def _table(publication: Publication, further_lines: Iterable[str] = ()) -> bytes:
@@ -183,11 +144,6 @@ def _table(publication: Publication, further_lines: Iterable[str] = ()) -> bytes
 
     lines = [*result_lines(publication), *further_lines]
     return "".join(f"{visible(line)}\n" for line in lines).encode()
-
-
-def _part_table(publication: Publication) -> bytes:
-    """Return a table below its part's name. One election's table has the name only at its end."""
-    return f"=== {visible(publication.name)} ===\n".encode() + _table(publication)
 
 
 def _may_see_names(settings: Settings, publication: Publication) -> bool:

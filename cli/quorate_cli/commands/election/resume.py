@@ -19,10 +19,10 @@ from quorate_cli.output import console
 from quorate_cli.output.console import command_line
 from quorate_client import Client
 from quorate_client.sealed.files import read_record
-from quorate_office.election_sets import standing_names
 from quorate_office.elections.resuming import find_reopening
 from quorate_office.sealed import restored
 from quorate_office.sealed.election_key import parse_backup
+from quorate_office.votes.lookup import look_up_or_none
 from quorate_record.formats import archive
 
 
@@ -69,7 +69,8 @@ def resume(  # noqa: PLR0913 - one argument per option
     with settings.client() as client:
         names = client.list_held_elections()
         if name is not None:
-            parts = standing_names(client, name)
+            vote = look_up_or_none(client, name)
+            parts = [part.name for part in vote.standing] if vote and vote.parts else [name]
             names = [part for part in parts if part in names] or parts[:1]
         files = [(str(path), read_record(path)) for path in record or ()]
         records = restored.records_by_election(files, names)

@@ -6,28 +6,27 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Annotated
 
+from quorate_cli.commands.election.next_step import next_hint
 from quorate_cli.commands.election.restored import restore_note
 from quorate_cli.commands.election.sealed_setup import next_step, relay_files
 from quorate_cli.options.common import Settings, name_argument, with_settings
 from quorate_cli.options.root import file_name
 from quorate_cli.output import console, election_sets
-from quorate_cli.output.console import command_line, with_names
 from quorate_cli.output.times import format_iso, format_time
 from quorate_client import (
-    Client,
-    ElectionSet,
     LocalError,
     SealedElection,
     SealedStage,
 )
 from quorate_client.validation import from_microseconds
-from quorate_office.election_sets import find_whole, half_done_while_running
 from quorate_office.elections.set_drafts import find_begun, is_set_file
-from quorate_office.refusal import describe_awaited_paper
-from quorate_office.results.fetching import find_publication
+from quorate_office.elections.status import Status, read_status
 from quorate_office.sealed import setups
 from quorate_office.sealed.setup_folder import SetupFolder, Step, setup_status
-from quorate_office.sealed.setups import find_sealed, join_names
+from quorate_office.sealed.setups import join_names, not_sealed
+from quorate_office.votes.lookup import look_up
+from quorate_office.votes.steps import half_done_while_running
+from quorate_office.votes.vote import VoteKind
 from quorate_proto.v1.election_pb2 import Election
 from quorate_record.formats.definition import Definition
 
@@ -42,17 +41,6 @@ _STAGE_TEXTS = {
     SealedStage.FINAL: "final",
     SealedStage.ANNULLED: "annulled",
 }
-_STAGES = list(_STAGE_TEXTS)
-_WAIT = "wait a moment for the nodes; if nothing changes, see `quorate status`"
-_VOTE = "voters cast their ballots; the fingerprint is on their letters"
-_NEXT_WITHOUT_COMMAND = {
-    SealedStage.ANNOUNCED: _WAIT,
-    SealedStage.READY: _VOTE,
-    SealedStage.OPEN: _VOTE,
-    SealedStage.CLOSED: _WAIT,
-}
-"""The next step at the stages in which the officer has nothing to run."""
-_FETCH_RECORD = ("record", "fetch")
 
 
 @dataclass(frozen=True)
@@ -152,49 +140,56 @@ def _setup_progress(setup: SetupFolder, definition: Definition | None) -> _Setup
 
 def _show_announced(settings: Settings, name: str) -> None:
     with settings.client() as client:
-        if election_set := find_whole(client, name):
-            _show_set(settings, client, election_set)
-            return
-        election = find_sealed(client, name)
-        now = client.cluster_clock()
-        # Only an election with an electorate can have paper ballots or added members.
-        listed = client.get_election(name) if election.definition.codes else Election()
-        awaits_review = _awaits_review(client, name, election)
-    if settings.json:
-        console.print_json(_announced_json(name, election, listed))
-        return
-    rows = list(_state_rows(name, election, listed, now))
-    if election.is_deleted:
-        rows.append(("record", f"deleted {_format_us(election.response.deleted_us)}"))
+        vote = look_up(client, name, drafts_in=Path())
+        status = read_status(client, vote)
+    if vote.kind == VoteKind.DRAFT:
+        progress = _SetupProgress("not announced yet", next_hint(settings, status))
+        _print_progress(settings, name, progress)
+    elif vote.is_set:
+        _show_set(settings, status)
     else:
-        rows += _next_rows(settings, name, election, listed, awaits_review=awaits_review)
+        _show_election(settings, status)
+
+
+def _show_election(settings: Settings, status: Status) -> None:
+    [part] = status.parts
+    name = status.vote.name
+    if part.sealed is None:
+        raise not_sealed(name)
+    if settings.json:
+        console.print_json(_announced_json(name, part.sealed, part.election))
+        return
+    rows = list(_state_rows(name, part.sealed, part.election, part.details.cluster_time))
+    if part.sealed.is_deleted:
+        rows.append(("record", f"deleted {_format_us(part.sealed.response.deleted_us)}"))
+    else:
+        rows += _next_rows(settings, status)
     console.print_table(("", ""), rows, header=False)
 
 
-def _show_set(settings: Settings, client: Client, election_set: ElectionSet) -> None:
-    """Show a set's parts. Its stage and next step are those of the part that is furthest behind."""
-    parts = [(find_sealed(client, part.name), part) for part in election_set.parts if part.sealed]
-    behind = min(parts, key=lambda part: _STAGES.index(part[0].stage), default=None)
+def _show_set(settings: Settings, status: Status) -> None:
+    """Show a set's parts. Its stage is that of the part that is furthest behind."""
+    vote = status.vote
     if settings.json:
-        document = election_sets.set_json(election_set)
+        document = election_sets.set_json(vote)
         document |= {
-            "election": election_set.name,
+            "election": vote.name,
             "e": document["sealed"],
-            "stage": behind[0].stage.name if behind else None,
-            "parts": [_announced_json(part.name, sealed, part) for sealed, part in parts],
+            "stage": status.slowest.stage if vote.is_sealed and vote.parts else None,
+            "parts": [
+                _announced_json(part.election.name, part.sealed, part.election)
+                for part in status.parts
+                if part.sealed is not None
+            ],
         }
         console.print_json(document)
         return
-    rows = list(election_sets.set_rows(election_set))
-    is_interrupted = election_set.unannounced or half_done_while_running(election_set.standing)
-    if behind and not is_interrupted and not behind[0].is_deleted:
-        sealed, part = behind
-        unreviewed = [own.name for other, own in parts if _awaits_review(client, own.name, other)]
-        awaits_review = sealed.stage == SealedStage.PROVISIONAL and bool(unreviewed)
-        name = unreviewed[0] if awaits_review else election_set.name
-        rows += _next_rows(settings, name, sealed, part, awaits_review=awaits_review)
+    rows = list(election_sets.set_rows(vote))
+    is_interrupted = vote.unannounced or half_done_while_running(vote)
+    if vote.is_sealed and not is_interrupted and not vote.is_deleted:
+        rows += _next_rows(settings, status)
     console.print_table(("", ""), rows, header=False)
-    election_sets.print_parts(election_set)
+    election_sets.print_parts(vote)
 
 
 def _announced_json(name: str, election: SealedElection, listed: Election) -> dict[str, object]:
@@ -251,46 +246,10 @@ def _state_rows(
         yield "until", _format_us(response.overdue_us)
 
 
-def _awaits_review(client: Client, name: str, election: SealedElection) -> bool:
-    takes_write_ins = any(question.write_ins for question in election.definition.questions)
-    if not takes_write_ins or election.stage != SealedStage.PROVISIONAL or election.is_on_hold:
-        return False
-    publication = find_publication(client, name)
-    return publication is not None and publication.awaits_review
-
-
-def _next_rows(
-    settings: Settings,
-    name: str,
-    election: SealedElection,
-    listed: Election,
-    *,
-    awaits_review: bool,
-) -> Iterator[tuple[str, str]]:
-    command = ("election", "write-ins") if awaits_review else _next_command(election)
-    if listed.paper.awaited:
-        yield "next", describe_awaited_paper(listed)
-    elif election.stage in _NEXT_WITHOUT_COMMAND:
-        yield "next", _NEXT_WITHOUT_COMMAND[election.stage]
-    else:
-        yield "next", command_line("quorate", *command, *with_names(settings.flags(), name))
-    if election.stage == SealedStage.OPENING and command == _FETCH_RECORD:
+def _next_rows(settings: Settings, status: Status) -> Iterator[tuple[str, str]]:
+    yield "next", next_hint(settings, status)
+    if status.next_step == "trustees":
         yield "then", "quorate election hand-in FILE, with the file that the trustee sends back"
-
-
-def _next_command(election: SealedElection) -> tuple[str, str]:
-    stage = election.stage
-    if election.is_on_hold:
-        return "election", "resume"
-    if election.is_uncountable:
-        return "election", "annul"
-    if election.definition.key_holder and stage in {SealedStage.OPENING, SealedStage.COUNTED}:
-        return "election", "open"
-    if stage == SealedStage.COUNTED:
-        return "election", "publish"
-    if stage == SealedStage.PROVISIONAL:
-        return "election", "confirm"
-    return _FETCH_RECORD
 
 
 def _format_us(microseconds: int) -> str:

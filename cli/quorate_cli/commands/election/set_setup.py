@@ -8,24 +8,26 @@ import typer
 
 from quorate_cli.commands.election import key_holder
 from quorate_cli.commands.election.sealed_setup import next_step
-from quorate_cli.options.actions import interrupt_hint, print_warnings, require_done
+from quorate_cli.options.actions import interrupt_hint, print_warnings, require_done, require_vote
 from quorate_cli.options.codes import load_codes, require_code_list, setup_of
 from quorate_cli.options.common import Settings
 from quorate_cli.options.key_copies import Copies
 from quorate_cli.options.prompts import confirm
 from quorate_cli.output import console, elections
 from quorate_cli.output.console import command_line, with_names
-from quorate_cli.output.election_sets import set_json
 from quorate_cli.output.outcomes import rejected
 from quorate_cli.output.progress import electorate_progress
-from quorate_client import Client, ElectionSet
-from quorate_office.election_sets import about_part
+from quorate_cli.output.times import format_iso
+from quorate_client import Client, NotFound
 from quorate_office.elections import set_announcing, set_drafts
 from quorate_office.elections.set_drafts import SetReview
 from quorate_office.sealed import setups
-from quorate_office.sealed.election_files import unannounced_elections
 from quorate_office.sealed.election_key import ElectionKey, remember_folder
+from quorate_office.sealed.key_holder import find_key, wanted_key
 from quorate_office.sealed.setup_folder import SetupFolder
+from quorate_office.votes.lookup import look_up
+from quorate_office.votes.steps import about_part
+from quorate_office.votes.vote import Vote
 from quorate_record.formats.definition import format_fingerprint
 
 
@@ -122,18 +124,19 @@ def announce_file(
                 client, setup, passphrase, seen=reviewed.seen, makes_key=True, progress=report
             )
         require_done(result)
-        election_set = _require_set(client, name)
+        vote = require_vote(client, name)
+        key_id = wanted_key(client, vote).election_id if is_sealed else b""
 
     folder = setup.file.parent
     copy_facts = dict[str, str]()
     if is_sealed:
-        remember_folder(folder, election_set.terms.set_id)
+        remember_folder(folder, key_id)
     if copies:
         words = passphrase or key_holder.read_passphrase(words_from)
-        key = ElectionKey.at(folder, election_set.terms.set_id)
+        key = ElectionKey.at(folder, key_id)
         copy_facts = key_holder.save_copies(folder, key, name, copies, words)
     warnings = _warnings(reviewed)
-    _print_announced(settings, election_set, warnings, copy_facts, is_new=not reviewed.is_done)
+    _print_announced(settings, vote, warnings, copy_facts, is_new=not reviewed.is_done)
 
 
 def announce_named(
@@ -141,71 +144,64 @@ def announce_named(
 ) -> None:
     """Announce a set by its name. Raises Rejected if neither the cluster nor the folder has it."""
     with settings.client() as client:
-        election_set = client.find_set(name)
-        if election_set is not None and election_set.name == name:
-            _finish(settings, client, election_set, words_from, codes)
+        try:
+            vote = look_up(client, name, drafts_in=Path())
+        except NotFound:
+            raise rejected("DRAFT_NOT_FOUND", name) from None
+        if vote.is_set:
+            _finish(settings, client, vote, words_from, codes)
             return
-    for file, written_name in unannounced_elections(Path(), announced=()):
-        if written_name == name and set_drafts.is_set_file(Path(file)):
-            announce_file(settings, setup_of(Path(file), codes), words_from, {}, yes=yes)
-            return
-    raise rejected("DRAFT_NOT_FOUND", name)
+    if vote.file is None or not set_drafts.is_set_file(vote.file):
+        raise rejected("DRAFT_NOT_FOUND", name)
+    announce_file(settings, setup_of(vote.file, codes), words_from, {}, yes=yes)
 
 
 def _finish(
     settings: Settings,
     client: Client,
-    election_set: ElectionSet,
+    vote: Vote,
     words_from: Path | None,
     codes: Path | None,
 ) -> None:
-    name = election_set.name
-    is_new = bool(election_set.unannounced)
+    name = vote.name
+    is_new = bool(vote.unannounced)
     if is_new:
         passphrase = ""
-        if election_set.terms.is_sealed:
-            key = ElectionKey.find(Path(), election_set.terms.set_id)
+        if vote.is_sealed:
+            key = find_key(client, Path(), vote)
             passphrase = key_holder.get_passphrase(words_from, key if key.exists else None)
         with interrupt_hint(settings.election_command("show", name)):
             require_done(set_announcing.finish(client, Path(), load_codes(codes), name, passphrase))
-    _print_announced(settings, _require_set(client, name), (), {}, is_new=is_new)
-
-
-def _require_set(client: Client, name: str) -> ElectionSet:
-    election_set = client.find_set(name)
-    if election_set is None:  # another officer has just annulled it
-        raise rejected("ELECTION_ANNULLED")
-    return election_set
+    _print_announced(settings, require_vote(client, name), (), {}, is_new=is_new)
 
 
 def _print_announced(
     settings: Settings,
-    election_set: ElectionSet,
+    vote: Vote,
     warnings: Sequence[str],
     copy_facts: dict[str, str],
     *,
     is_new: bool,
 ) -> None:
-    name = election_set.name
-    terms = election_set.terms
+    name = vote.name
     document: dict[str, object] = {
         "election": name,
         "outcome": "DONE" if is_new else "UNCHANGED",
-        "end_time": set_json(election_set)["end_time"],
-        "parts": [part.name for part in election_set.parts],
+        "end_time": format_iso(vote.ends),
+        "parts": [part.name for part in vote.parts],
         "warnings": warnings,
     }
     verb = "announced" if is_new else "already announced"
-    lines = [f"{verb}: {name}, {elections.voting_period(election_set.as_election())}"]
-    lines += [f"  {'part':13}{part.name}" for part in election_set.parts]
-    if terms.is_sealed:
-        fingerprint = format_fingerprint(terms.hash)
-        key_path = str(ElectionKey.find(Path(), terms.set_id).path)
+    lines = [f"{verb}: {name}, {elections.voting_period(vote.leading, with_voters=False)}"]
+    lines += [f"  {'part':13}{part.name}" for part in vote.parts]
+    if vote.election_set is not None and vote.is_sealed:
+        fingerprint = format_fingerprint(vote.identity)
+        key_path = str(ElectionKey.find(Path(), vote.election_set.terms.set_id).path)
         document |= {"e": fingerprint, "key": key_path, **copy_facts}
         lines += key_holder.key_lines(fingerprint, key_path, copy_facts)
     invite = command_line("quorate", "mail", "invite", *with_names(settings.flags(), name))
     lines.append(f"To invite the members: {invite}")
-    if terms.is_sealed:
+    if vote.is_sealed:
         open_command = command_line("quorate", *settings.election_command("open", name))
         lines.append(f"After the end: {open_command}")
     console.print_result(document, *lines, as_json=settings.json)

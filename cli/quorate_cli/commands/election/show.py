@@ -1,7 +1,6 @@
 """Viewing elections: `quorate election list`, `mine` and `show`."""
 
 from collections.abc import Sequence
-from dataclasses import replace
 from pathlib import Path
 from typing import Annotated
 
@@ -22,12 +21,15 @@ from quorate_cli.options.prompts import (
     load_voter,
     read_as_voter,
 )
-from quorate_cli.output import console, elections
+from quorate_cli.output import console, election_sets, elections
 from quorate_cli.output.elections import (
     ballot_lines,
 )
 from quorate_cli.output.times import time_columns
-from quorate_client import Client, ElectionSet, NotFound
+from quorate_client import Client, ElectionDetails
+from quorate_office.votes.lookup import interrupted_sets, look_up, read_details
+from quorate_office.votes.steps import describe_interrupted
+from quorate_office.votes.vote import Vote
 from quorate_proto.v1.election_pb2 import Election, MyElection
 from quorate_proto.v1.roll_pb2 import Voter
 
@@ -59,14 +61,12 @@ def show(
     """
     read_as_voter(settings, voter, key)
     with settings.client() as client:
-        try:
-            details = client.get_election_details(name, as_officer=officer)
-        except NotFound:
-            election_set = client.find_set(name)
-            if election_set is None:
-                raise
-            _show_set(settings, client, election_set, as_officer=officer)
+        vote = look_up(client, name, as_officer=officer)
+        parts = [read_details(client, vote, part) for part in vote.parts]
+        if vote.is_set:
+            _show_set(settings, vote, parts)
             return
+        [details] = parts
         voters = _named_voters(settings, client, details.election)
     if settings.json:
         document = elections.election_json(details)
@@ -90,21 +90,13 @@ def show(
     console.print_line(*ballot_lines(details.definition))
 
 
-def _show_set(
-    settings: Settings, client: Client, election_set: ElectionSet, *, as_officer: bool
-) -> None:
-    from quorate_cli.output import election_sets  # noqa: PLC0415 - few elections need it
-
-    parts = [
-        client.get_election_details(part.name, as_officer=as_officer) for part in election_set.parts
-    ]
-    election_set = replace(election_set, parts=[part.election for part in parts])
+def _show_set(settings: Settings, vote: Vote, parts: Sequence[ElectionDetails]) -> None:
     if settings.json:
         of_parts = [elections.election_json(part) for part in parts]
-        console.print_json(election_sets.set_json(election_set) | {"parts": of_parts})
+        console.print_json(election_sets.set_json(vote) | {"parts": of_parts})
         return
-    console.print_table(("", ""), list(election_sets.set_rows(election_set)), header=False)
-    election_sets.print_parts(election_set)
+    console.print_table(("", ""), list(election_sets.set_rows(vote)), header=False)
+    election_sets.print_parts(vote)
     for part in parts:
         groups = ", ".join(part.election.groups)
         console.print_line(
@@ -129,8 +121,7 @@ def list_(settings: Settings) -> None:
     """
     with settings.client() as client:
         listed = client.list_elections()
-        if any(election.part_of for election in listed):
-            _warn_of_interrupted_sets(client, listed)
+        console.warn(*map(describe_interrupted, interrupted_sets(client, listed, drafts=())))
     if settings.json:
         console.print_json([elections.summary_json(election) for election in listed])
         return
@@ -146,16 +137,6 @@ def list_(settings: Settings) -> None:
         for row, ballot_state in zip(rows, ballot_states, strict=True):
             row.append(ballot_state)
     console.print_table(heading, rows)
-
-
-def _warn_of_interrupted_sets(client: Client, listed: Sequence[Election]) -> None:
-    from quorate_office.election_sets import (  # noqa: PLC0415 - few clusters have sets
-        describe_interrupted,
-        interrupted_sets,
-    )
-
-    for election_set in interrupted_sets(client, listed, drafts=()):
-        console.warn(describe_interrupted(election_set))
 
 
 def _local_heading(times: Sequence[Sequence[str]]) -> Sequence[str]:

@@ -24,6 +24,8 @@ from quorate_cli.output.times import format_time
 from quorate_client import Client, NotDone
 from quorate_client.files.output import write_output
 from quorate_office.elections import manage
+from quorate_office.elections.status import read_status
+from quorate_office.votes.lookup import look_up
 from quorate_office.write_ins import review as write_in_review
 from quorate_office.write_ins.review import DecisionsById, Preview, Review
 
@@ -90,7 +92,8 @@ def write_ins(  # noqa: PLR0913 - one argument per option
             result = write_in_review.sign(client, review, decisions, action_id=repeated_id)
         document = {"election": name, "outcome": require_done(result)}
         with suppress(NotDone):  # the review stands, whether or not a node answers this
-            if until := manage.open_to_complaints_until(client, name):
+            status = read_status(client, look_up(client, name))
+            if until := manage.open_to_complaints_until(client, status):
                 console.print_note(f"note: complaints may come until {format_time(until)}")
     console.print_result(document, f"reviewed: the write-ins of {name}", as_json=settings.json)
 

@@ -15,6 +15,7 @@ from typing import NamedTuple, Self
 from quorate_client import (
     ActionResult,
     Client,
+    ElectionDetails,
     LocalError,
     NotFound,
     PutRollBatchOutcome,
@@ -27,7 +28,6 @@ from quorate_client.errors import local_error
 from quorate_client.sealed.definition import added_voters, replay_roll
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES
 from quorate_counting.display import quoted
-from quorate_office.election_sets import is_blocked_in_set
 from quorate_office.roll.cards import end_proxies_in
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.credentials import CodeList
@@ -55,6 +55,7 @@ from quorate_proto.signing.codes import check_of_lookup, derive_card_code, deriv
 from quorate_proto.signing.electorate import GUEST, MEMBER, OWN_KEYS
 from quorate_proto.signing.encoding import FieldReader, from_json, to_json
 from quorate_proto.signing.roll import Change, Reissue, Remove, parse_change
+from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.roll_pb2 import Voter, VoterDetails
 from quorate_record.formats.definition import needs_weights
 from quorate_record.meetings import card_name
@@ -116,22 +117,28 @@ class Electorate:
         Returns None if it has none, is unknown, or its ballots are deleted.
         """
         try:
-            election = client.get_election(name, as_officer=True)
+            details = client.get_election_details(name, as_officer=True)
         except NotFound:
-            return cls._of_meeting(client, codes, name)
+            return cls.of_meeting(client, codes, name)
+        return cls.of_election(client, codes, details)
+
+    @classmethod
+    def of_election(cls, client: Client, codes: CodeList, details: ElectionDetails) -> Self | None:
+        """Like `of`, for an election that is read already."""
+        election = details.election
         if not election.electorate or election.HasField("delete_time"):
             return None
         if election.meeting:
-            return cls._of_meeting(client, codes, election.meeting)
+            return cls.of_meeting(client, codes, election.meeting)
         weights = None
         if election.sealed:
-            sealed = client.get_sealed_election(name, e=election.sealed).definition
+            sealed = client.get_sealed_election(election.name, e=election.sealed).definition
             kind = sealed.codes
             officers_see_voters = sealed.officers_see_voters
             by_heads = not needs_weights(sealed.questions)
             weights = {weight_class.weight for weight_class in sealed.classes}
         else:
-            plain = client.get_election_details(name).definition
+            plain = details.definition
             kind = plain.codes or LASTING_CODES
             officers_see_voters = plain.officers_see_voters
             by_heads = False
@@ -154,7 +161,8 @@ class Electorate:
         )
 
     @classmethod
-    def _of_meeting(cls, client: Client, codes: CodeList, name: str) -> Self | None:
+    def of_meeting(cls, client: Client, codes: CodeList, name: str) -> Self | None:
+        """Like `of`, for the name of a meeting."""
         try:
             terms = client.get_meeting(name).terms
         except NotFound:
@@ -223,7 +231,7 @@ class Electorate:
 
     def is_blocked(self, entry: Voter) -> bool:
         """Return whether `block` has taken an entry's code."""
-        return bool(self.rules.part_id) and is_blocked_in_set(entry)
+        return bool(self.rules.part_id) and _lacks_code(entry)
 
     def code_version(self, entry: Voter) -> int:
         """Return how many election codes an entry's member has had, up to that of this entry."""
@@ -591,3 +599,13 @@ def _blank_letter(entry: Voter) -> Letter:
 def _is_code_of(entry: Voter, letter: Letter, cluster: bytes) -> bool:
     is_known = bool(letter.code) and entry.code_check == check_of_lookup(derive_lookup(letter.code))
     return is_known or accepts(entry, letter, cluster)
+
+
+def is_blocked_in(election: Election, entry: Voter) -> bool:
+    """Like `Electorate.is_blocked`, for an entry of this election."""
+    return bool(election.part_of) and _lacks_code(entry)
+
+
+def _lacks_code(entry: Voter) -> bool:
+    # An erased entry has no salt.
+    return bool(entry.salt) and entry.group != OWN_KEYS and not entry.code_check

@@ -12,11 +12,10 @@ from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from secrets import token_bytes
-from typing import NamedTuple, Self
+from typing import NamedTuple
 
-from quorate_client import ActionOutcome, ActionResult, Client, ElectionSet, PutRollBatchOutcome
+from quorate_client import ActionOutcome, ActionResult, Client, PutRollBatchOutcome
 from quorate_counting.definition import ELECTION_CODES
-from quorate_office.election_sets import find_set, require_announced
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
@@ -29,6 +28,9 @@ from quorate_office.roll.electorates.writing import (
     refusal,
 )
 from quorate_office.roll.roll_copy import PAGE_SIZE
+from quorate_office.votes.lookup import look_up, look_up_or_none, read_details
+from quorate_office.votes.steps import require_announced
+from quorate_office.votes.vote import Vote, VoteKind
 from quorate_proto.signing.electorate import OWN_KEYS
 from quorate_proto.signing.roll import SALT_BYTES
 from quorate_proto.v1.roll_pb2 import Voter
@@ -54,23 +56,46 @@ class OtherBallots(NamedTuple):
 
 
 def find_electorate(client: Client, codes: CodeList, name: str) -> Electorate | None:
-    """Like `Electorate.of`, but `name` may also be a set's."""
-    if electorate := Electorate.of(client, codes, name):
-        return electorate
-    election_set = client.find_set(name)
-    if election_set is None or election_set.name != name:
+    """Like `electorate_of`, for a name. Returns None too if nothing has the name."""
+    vote = look_up_or_none(client, name, meetings=True)
+    return None if vote is None else electorate_of(client, codes, vote)
+
+
+def electorate_of(client: Client, codes: CodeList, vote: Vote) -> Electorate | None:
+    """Return the voters of the parts that stand. A meeting's vote has those of its meeting.
+
+    Returns None if it has no electorate, or its ballots are deleted. Raises Refused until all parts
+    are announced.
+    """
+    if vote.kind == VoteKind.MEETING:
+        return Electorate.of_meeting(client, codes, vote.name)
+    require_announced(vote)
+    parts = list[Electorate]()
+    for part in vote.standing:
+        if electorate := Electorate.of_election(client, codes, read_details(client, vote, part)):
+            parts.append(electorate)
+    if not parts:
         return None
-    return SetElectorate.of_set(client, codes, election_set)
+    if vote.election_set is None or vote.is_part:
+        return parts[0]
+    groups = sorted({group for part in parts for group in part.rules.groups})
+    return SetElectorate(
+        client=client,
+        codes=codes,
+        id=vote.election_set.terms.set_id,
+        name=vote.name,
+        rules=Rules(groups=groups, kind=ELECTION_CODES, is_sealed=vote.is_sealed),
+        officers_see_voters=parts[0].officers_see_voters,
+        part_electorates=tuple(parts),
+    )
 
 
 def whole_electorate(electorate: Electorate) -> Electorate:
     """Return the set's electorate for that of a part, and any other as it is."""
     if not electorate.rules.part_id:
         return electorate
-    client = electorate.client
-    election_set = find_set(client, electorate.name)
-    whole = SetElectorate.of_set(client, electorate.codes, election_set) if election_set else None
-    return whole or electorate
+    whole = look_up(electorate.client, electorate.name).with_siblings
+    return electorate_of(electorate.client, electorate.codes, whole) or electorate
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -78,29 +103,6 @@ class SetElectorate(Electorate):
     """A set's voters. Its `id` is the set's, which the cluster has no entries for."""
 
     part_electorates: tuple[Electorate, ...]
-
-    @classmethod
-    def of_set(cls, client: Client, codes: CodeList, election_set: ElectionSet) -> Self | None:
-        """Return the voters of the parts that stand, or else of the annulled ones.
-
-        Returns None if the ballots are deleted. Raises Refused until all parts are announced.
-        """
-        require_announced(election_set)
-        elections = election_set.standing or election_set.parts
-        electorates = [Electorate.of(client, codes, election.name) for election in elections]
-        parts = tuple(electorate for electorate in electorates if electorate is not None)
-        if not parts:
-            return None
-        groups = sorted({group for part in parts for group in part.rules.groups})
-        return cls(
-            client=client,
-            codes=codes,
-            id=election_set.terms.set_id,
-            name=election_set.name,
-            rules=Rules(groups=groups, kind=ELECTION_CODES, is_sealed=election_set.terms.is_sealed),
-            officers_see_voters=parts[0].officers_see_voters,
-            part_electorates=parts,
-        )
 
     @property
     def parts(self) -> Sequence[Electorate]:

@@ -10,6 +10,7 @@ from quorate_office.mail import Kind
 from quorate_office.mail.automatic import Period, awaits_invitation, note_due_mail, schedule_mail
 from quorate_office.mail.runs import Runs
 from quorate_office.store.database import Store
+from quorate_office.votes.vote import Vote
 from quorate_proto.v1.election_pb2 import Election
 
 HASH = b"h" * 32
@@ -39,8 +40,10 @@ def test_another_election_of_the_same_name_gets_no_mail(store):
 
 
 def test_only_the_scheduled_election_awaits_its_invitation(store):
-    assert awaits_invitation(store, Election(**OPEN))
-    assert not awaits_invitation(store, Election(**OPEN | {"definition_hash": b"o" * 32}))
+    assert awaits_invitation(store, Vote.of_election(Election(**OPEN)))
+    assert not awaits_invitation(
+        store, Vote.of_election(Election(**OPEN | {"definition_hash": b"o" * 32}))
+    )
 
 
 def test_result_is_not_mailed_before_it_is_published(store):

@@ -7,12 +7,14 @@ import pytest
 from quorate_office.jobs.mail_status import MailState
 from quorate_office.mail import Kind
 from quorate_office.mail.audience import Audience, digest_ballot_changes
+from quorate_office.votes.vote import Vote
 from quorate_proto.v1.election_pb2 import Election
 
-ONE_CHANGE = [
+CHANGED_ELECTIONS = [
     *(Election(corrections={"notices": [{"text": each}]}) for each in ("Monday", "Tuesday")),
     *(Election(withdrawn={"q1": {"choices": [each]}}) for each in (0, 1)),
 ]
+ONE_CHANGE = [Vote.of_election(election) for election in CHANGED_ELECTIONS]
 
 
 @pytest.mark.parametrize("mailed", ONE_CHANGE)

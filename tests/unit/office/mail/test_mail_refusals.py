@@ -6,10 +6,11 @@ from unittest.mock import Mock
 
 import pytest
 
-from quorate_client import ElectionState, LocalError, MeetingState, NotFound
+from quorate_client import ElectionState, LocalError, MeetingState
 from quorate_common.messages import message_of
 from quorate_office.letters import mailing
-from quorate_office.letters.mailing import LetterElection, election_from_cluster
+from quorate_office.letters.describing import election_from_cluster
+from quorate_office.letters.mailing import LetterElection
 from quorate_office.mail import Delivery, Kind, Mailer, Request, State, entries, ledger
 from quorate_office.mail.account import save_account
 from quorate_office.mail.audience import Audience, find_subject
@@ -21,7 +22,9 @@ from quorate_office.mail.signing_in import PendingSignIn
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.microsoft_account import Cloud
 from quorate_office.organisation.settings import Organisation
+from quorate_office.votes.vote import Vote, VoteKind
 from quorate_proto.v1.election_pb2 import Election
+from support.fakes.lookups import hold
 
 ACCOUNT = MailAccount("smtp://mail.example.invalid", "vote")
 PRINT_COMMAND = "print-token"
@@ -61,11 +64,11 @@ def test_mail_that_does_not_fit_the_elections_state_is_refused(state, meeting, k
 
 def test_election_or_meeting_that_is_over_gets_no_letters():
     client = Mock()
-    client.get_election_details.return_value.election.state = ElectionState.CLOSED
-    assert refusal_code(election_from_cluster, client, "board") == "election-over"
-    client.get_election_details.side_effect = NotFound("no such election")
+    board = Vote.of_election(Election(name="board", state=ElectionState.CLOSED))
+    assert refusal_code(election_from_cluster, client, board) == "election-over"
+    assembly = replace(board, kind=VoteKind.MEETING, name="assembly")
     client.get_meeting.return_value.state = MeetingState.ENDED
-    assert refusal_code(election_from_cluster, client, "assembly") == "meeting-over"
+    assert refusal_code(election_from_cluster, client, assembly) == "meeting-over"
 
 
 def test_file_of_an_election_with_its_own_codes_gets_no_lasting_codes(monkeypatch, tmp_path):
@@ -74,10 +77,10 @@ def test_file_of_an_election_with_its_own_codes_gets_no_lasting_codes(monkeypatc
         mailing.election_from_file(tmp_path / "board.toml")
 
 
-def test_deleted_electorate_is_not_replaced_by_the_roll(monkeypatch):
-    monkeypatch.setattr(entries.Electorate, "of", lambda *_: None)
+def test_deleted_electorate_is_not_replaced_by_the_roll():
+    client = hold(Mock(), Election(name=BOARD.name, electorate=b"e" * 16, delete_time={}))
     with pytest.raises(LocalError, match="its list of voters is deleted"):
-        entries.address_book(Mock(), Mock(), replace(BOARD, codes="election"))
+        entries.address_book(client, Mock(), replace(BOARD, codes="election"))
 
 
 def test_resend_to_somebody_outside_the_audience_is_refused(queue):

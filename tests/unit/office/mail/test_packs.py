@@ -18,6 +18,7 @@ from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.credentials import FIRST_NUMBER, CodeList
 from quorate_office.store import salvage
 from quorate_proto.v1.election_pb2 import Election
+from support.fakes.lookups import hold
 
 NOON = datetime(2027, 3, 1, 12, tzinfo=UTC).timestamp()
 HOUR_S = 3600
@@ -294,6 +295,6 @@ def test_desk_packs_only_old_mail_of_an_election_that_is_long_over(
     office.send(at=now - sent_ago_s)
     client = Mock()
     end_time = {"seconds": now - ended_ago_s}
-    client.get_election.return_value = Election(name="board", state=state, end_time=end_time)
+    hold(client, Election(name="board", state=state, end_time=end_time))
     pack_old_mail(client, office.folder, UTC)
     assert bool(office.rows("mail_packs")) == is_packed

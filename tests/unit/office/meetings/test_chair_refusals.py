@@ -10,7 +10,6 @@ from quorate_client import (
     LocalError,
     MeetingResult,
     MeetingState,
-    NotFound,
     VoteState,
 )
 from quorate_office.instructions.instruction import Instruction
@@ -20,6 +19,7 @@ from quorate_office.meetings.doubts import DoubtError
 from quorate_office.meetings.guards import is_early
 from quorate_office.meetings.meeting_toml import WrittenMeeting, WrittenVote
 from quorate_office.meetings.proxy_requests import Request
+from quorate_proto.v1.election_pb2 import Election
 from quorate_record.meetings import MAX_MEETING_VOTES
 from support.fakes.fake_meeting import (
     BEGAN_US,
@@ -34,6 +34,7 @@ from support.fakes.fake_meeting import (
     refused,
     vote,
 )
+from support.fakes.lookups import hold
 
 OTHER_MOTION = votes.draft_of(votes.motion("Sell the barn?"))
 AWAITS_PAPER = vote(VoteState.CLOSED, name="agm-2", awaits_paper=True)
@@ -199,7 +200,7 @@ def test_meeting_does_not_begin_unasked_long_before_its_time():
 def test_vote_without_ballots_is_not_closed_by_default():
     open_vote = vote(VoteState.OPEN, presence=PRESENCE)
     client = client_for(meeting(open_vote))
-    client.get_election_set.side_effect = NotFound("no such set")
+    hold(client, Election(name=open_vote.name, meeting="agm"))
     with pytest.raises(DoubtError, match="nobody has voted"):
         votes.close_vote(client, open_vote)
     client.close_election.assert_not_called()

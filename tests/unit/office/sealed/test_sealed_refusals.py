@@ -12,7 +12,6 @@ from quorate_client import (
     InvalidRequest,
     LocalError,
     NotDone,
-    NotFound,
     SealedStage,
     acting_for,
 )
@@ -30,6 +29,7 @@ from quorate_office.sealed import (
 from quorate_office.sealed.election_key import ElectionKey, KeyMaker, check_passphrase
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.store.database import Store
+from quorate_office.votes.vote import Vote
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import Election
 from quorate_record.crypto.trustee_keys import derive_keys
@@ -37,6 +37,7 @@ from quorate_record.trustees.files import Draft, PublicKeys, Takeover
 from quorate_record.trustees.session import TooEarlyError
 from support import trust
 from support.fakes import fake_sealed
+from support.fakes.lookups import hold
 
 DEFINITION = fake_sealed.definition()
 NOON = datetime(2030, 1, 1, 12, tzinfo=UTC)
@@ -67,9 +68,7 @@ def public_keys(name, seed=b"s" * 32):
 @pytest.fixture
 def client():
     """A client whose cluster has no elections and an empty audit log."""
-    client = Mock(spec=Client)
-    client.get_election.side_effect = NotFound("Board")
-    client.find_set.return_value = None
+    client = hold(Mock(spec=Client))
     client.cluster_clock.return_value = NOON
     client.read_audit_log.return_value.actions = []
     client.officer_name.return_value = "Ada"
@@ -123,7 +122,7 @@ def test_setup_whose_end_has_passed_is_refused(client, setup_with):
 
 
 def test_setup_with_a_taken_name_is_refused_at_each_step(client, setup_with, tmp_path):
-    client.get_election.side_effect = None
+    hold(client, Election(name="Board"))
     assert refusal_code(announcing.review, client, setup_with(HELD)) == "election-name-taken"
     setup = setup_with(TRUSTEES, drafted=True)
     (tmp_path / "ada.json").write_bytes(public_keys("Ada"))
@@ -181,7 +180,7 @@ def test_new_election_is_not_saved_over_another_file(tmp_path):
     ids=["invalid", "differs"],
 )
 def test_upload_must_be_a_trustees_file_and_replaces_none(tmp_path, content, code):
-    (tmp_path / "ada.keys.json").write_bytes(public_keys("Ada"))
+    election_files.save_trustee_file(tmp_path, "ada.json", public_keys("Ada"))
     assert refusal_code(election_files.save_trustee_file, tmp_path, "ada.json", content) == code
 
 
@@ -248,8 +247,9 @@ def test_outcome_that_does_not_exist_is_not_signed():
 @pytest.mark.parametrize(("meeting", "code"), [(b"m", "key-of-meeting"), (b"", "key-not-held")])
 def test_officer_opens_only_an_election_whose_key_they_hold(client, monkeypatch, meeting, code):
     election = sealed_election(definition=SimpleNamespace(meeting=meeting, key_holder=""))
-    monkeypatch.setattr(key_holder, "find_sealed", Mock(return_value=election))
-    assert refusal_code(key_holder.find_held, client, None, "Board") == code
+    monkeypatch.setattr(key_holder, "require_sealed", Mock(return_value=election))
+    board = Vote.of_election(Election(name="Board"))
+    assert refusal_code(key_holder.find_held, client, None, board) == code
 
 
 @pytest.mark.parametrize(

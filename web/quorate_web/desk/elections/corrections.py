@@ -18,14 +18,15 @@ from quorate_office.elections.set_voters import MemberBallot, member_ballots
 from quorate_office.elections.voters import Person, find_person, search_people
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.electorates.announced import Replaced
-from quorate_office.roll.latecomers import kept_ballots
+from quorate_office.roll.latecomers import kept_ballots, second_ballots
 from quorate_office.roll.members import MemberError, RollRefused
 from quorate_office.roll.shares.reading import Scale
 from quorate_office.roll.voter_counts import list_scale
-from quorate_proto.v1.election_pb2 import Election
+from quorate_office.votes.lookup import look_up
+from quorate_office.votes.vote import Vote
 from quorate_web.desk.elections.election_page import show_error
 from quorate_web.desk.elections.elections import ask_to_confirm, submit
-from quorate_web.desk.elections.status import ElectionStatus, read_status
+from quorate_web.desk.elections.status import ElectionStatus, find_status
 from quorate_web.desk.fields import FieldError, FormError, read_number
 from quorate_web.desk.mail.mail_state import sender_of
 from quorate_web.desk.mail.new_codes import once, send_new_code, send_new_codes, show_unreplaced
@@ -71,7 +72,7 @@ class VoterPage(Page):
 
     election_status: ElectionStatus
     person: Person
-    kept_outside: Sequence[Election]
+    kept_outside: Sequence[Vote]
     """The elections in which an earlier ballot of this member still counts."""
     ballots: Sequence[MemberBallot]
     """Their ballots, if the election is a set."""
@@ -95,9 +96,9 @@ async def voters(ctx: DeskContext) -> Response:
     """List an election's voters. With `one`, a search that finds one person shows their page."""
     name = ctx.query("name")
     search = ctx.query("q").strip()
-    status = await read_status(ctx, name)
+    status = await find_status(ctx, name)
     people = await ctx.desk.run(
-        lambda client: search_people(client, ctx.desk.codes(), name, search)
+        lambda client: search_people(client, ctx.desk.codes(), status.vote, search)
     )
     if ctx.query("one") and search and (match := _only_match(people, search)):
         return redirect("/election/member", name=name, member=match.login_id)
@@ -137,25 +138,25 @@ async def _show_member(
     errors: Sequence[FieldError] = (),
     problem: Text | None = None,
 ) -> Response:
-    status = await read_status(ctx, name)
+    status = await find_status(ctx, name)
     person = None
     if login:
         person = await ctx.desk.run(
-            lambda client: find_person(client, ctx.desk.codes(), name, login)
+            lambda client: find_person(client, ctx.desk.codes(), status.vote, login)
         )
     if person is None:
         raise NotFound(f"{name} has no such voter")
     ballots = list[MemberBallot]()
-    if status.parts:
+    if status.vote.is_set:
         ballots = await ctx.desk.run(
-            lambda client: member_ballots(client, ctx.desk.codes(), name, login)
+            lambda client: member_ballots(client, ctx.desk.codes(), status.vote, login)
         )
     kept = await ctx.desk.run(lambda client: kept_ballots(client, login))
     done = ctx.query("done")
     page = VoterPage(
         election_status=status,
         person=person,
-        kept_outside=[election for election in kept if election.part_of != name],
+        kept_outside=[election for election in kept if election.whole != name],
         ballots=ballots,
         done=done,
         is_mailed=bool(ctx.query("mailed")),
@@ -167,6 +168,10 @@ async def _show_member(
         problem=problem,
     )
     return ctx.render_page(page, 422 if errors or problem else 200)
+
+
+async def _named_vote(ctx: DeskContext) -> Vote:
+    return await ctx.desk.run(partial(look_up, name=ctx.form.value("name"), meetings=True))
 
 
 async def _invite(ctx: DeskContext, login: str, done: str) -> Response:
@@ -190,14 +195,15 @@ async def admit(ctx: DeskContext) -> Response:
     """Add a forgotten member, first to the member list if they are new, and invite them."""
     name = ctx.form.value("name")
     login = ctx.form.value("member")
+    vote = await _named_vote(ctx)
     if login and "knows-ballots" not in ctx.form:
-        earlier_ballots = await ctx.desk.run(lambda client: kept_ballots(client, login))
+        earlier_ballots = await ctx.desk.run(lambda client: second_ballots(client, vote, login))
         if earlier_ballots:
             return _to_member(name, login)  # that page names those ballots, and asks again
 
     def admit_member(client: Client) -> corrections.Admitted:
         if login:
-            return corrections.admit(client, ctx.desk.codes(), name, login)
+            return corrections.admit(client, ctx.desk.codes(), vote, login)
         new = corrections.NewMember(
             email=ctx.form.text("email"),
             group=ctx.form.text("group"),
@@ -205,7 +211,7 @@ async def admit(ctx: DeskContext) -> Response:
             namesake=ctx.form.is_set("namesake"),
         )
         display_name = ctx.form.text("display_name")
-        return corrections.admit(client, ctx.desk.codes(), name, display_name, new=new)
+        return corrections.admit(client, ctx.desk.codes(), vote, display_name, new=new)
 
     try:
         admitted = await ctx.desk.run(admit_member)
@@ -246,7 +252,7 @@ async def replace(ctx: DeskContext) -> Response:
         return corrections.replace_code(
             client,
             codes,
-            name,
+            look_up(client, name, meetings=True),
             login,
             email=ctx.form.value("email") if "email" in ctx.form else None,
             replaces=read_number("email", ctx.form.value("replaces") or "0"),
@@ -282,8 +288,9 @@ async def dispute(ctx: DeskContext) -> Response:
     """Record that a member did not cast the ballot under their name."""
     name = ctx.form.value("name")
     login = ctx.form.value("member")
+    vote = await _named_vote(ctx)
     result = await ctx.desk.run(
-        lambda client: corrections.record_dispute(client, ctx.desk.codes(), name, login)
+        lambda client: corrections.record_dispute(client, ctx.desk.codes(), vote, login)
     )
     return ctx.after_action(result, lambda: _to_member(name, login))
 
@@ -293,9 +300,10 @@ async def notice(ctx: DeskContext) -> Response:
     """Put a notice on the ballot."""
     name = ctx.form.value("name")
     text = ctx.form.value("notice")
+    vote = await _named_vote(ctx)
     try:
         result = await ctx.desk.run(
-            lambda client: corrections.post_notice(client, name, text, action_id=ctx.action_id)
+            lambda client: corrections.post_notice(client, vote, text, action_id=ctx.action_id)
         )
     except LocalError as error:
         return await show_error(ctx, FieldError("notice", describe_error(error)))
@@ -307,9 +315,10 @@ async def remark(ctx: DeskContext) -> Response:
     """Add a remark to the result."""
     name = ctx.form.value("name")
     text = ctx.form.value("remark")
+    vote = await _named_vote(ctx)
     try:
         result = await ctx.desk.run(
-            lambda client: corrections.add_remark(client, name, text, action_id=ctx.action_id)
+            lambda client: corrections.add_remark(client, vote, text, action_id=ctx.action_id)
         )
     except LocalError as error:
         return await show_error(ctx, FieldError("remark", describe_error(error)))

@@ -12,6 +12,7 @@ from quorate_office.elections import decision_rules, drafting
 from quorate_office.elections.capacity import capacity_warnings
 from quorate_office.roll.electorates.writing import Progress
 from quorate_office.sealed.election_files import file_for
+from quorate_office.votes.vote import Vote
 from quorate_web.desk.elections import progress
 from quorate_web.desk.elections.election_page import show_error
 from quorate_web.desk.elections.elections import ask_to_confirm, submit
@@ -51,9 +52,9 @@ async def casting_vote(ctx: DeskContext) -> Response:
     if not confirmed(ctx):
         return await ask_to_confirm(ctx)
 
-    def give_vote(client: Client, name: str) -> ActionResult:
+    def give_vote(client: Client, tied: Vote) -> ActionResult:
         return decision_rules.give_casting_vote(
-            client, name, question_id, yes=vote == "yes", action_id=ctx.action_id
+            client, tied.name, question_id, yes=vote == "yes", action_id=ctx.action_id
         )
 
     return await submit(ctx, give_vote)

@@ -12,10 +12,11 @@ from starlette.responses import Response
 from quorate_client import ActionResult, Client
 from quorate_client.api.deletion import SECOND
 from quorate_office.elections import deleting
+from quorate_office.votes.vote import Vote
 from quorate_proto.v1.election_pb2 import Election
 from quorate_record.retention import MAX_RETENTION_S
 from quorate_web.desk.elections.elections import ask_to_confirm, submit
-from quorate_web.desk.elections.status import read_status
+from quorate_web.desk.elections.status import find_status
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.mail.mail_state import mailer_for
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
@@ -61,9 +62,8 @@ async def delete(ctx: DeskContext) -> Response:
     if not confirmed(ctx):
         return await ask_to_confirm(ctx)
 
-    def delete_ballots(client: Client, name: str) -> ActionResult:
-        result, _ = deleting.delete(client, ctx.desk.folder, name, action_id=ctx.action_id)
-        return result
+    def delete_ballots(client: Client, vote: Vote) -> ActionResult:
+        return deleting.delete(client, ctx.desk.folder, vote, action_id=ctx.action_id)
 
     return await submit(ctx, delete_ballots)
 
@@ -72,7 +72,7 @@ async def delete(ctx: DeskContext) -> Response:
 async def pack_mail(ctx: DeskContext) -> Response:
     """Pack a finished election's mail records."""
     name = ctx.form.value("name")
-    status = await read_status(ctx, name)
+    status = await find_status(ctx, name)
     if not status.may_forget_mail:
         return redirect("/election", name=name)
     await asyncio.to_thread(mailer_for(ctx.desk).pack, name)
@@ -88,7 +88,7 @@ async def forget_mail(ctx: DeskContext) -> Response:
     if not confirmed(ctx):
         return await ask_to_confirm(ctx)
     name = ctx.form.value("name")
-    status = await read_status(ctx, name)
+    status = await find_status(ctx, name)
     if status.may_forget_mail:
         await asyncio.to_thread(mailer_for(ctx.desk).forget, name)
     return redirect("/election", name=name)

@@ -18,14 +18,12 @@ from starlette.responses import Response
 from quorate_client import (
     ActionOutcome,
     Client,
-    ElectionSet,
     LocalError,
     LoginId,
     QuorateError,
     WrittenElection,
 )
 from quorate_counting.definition import LASTING_CODES
-from quorate_office.election_sets import find_whole
 from quorate_office.election_toml import USUAL_PAPER_DAYS, Table, write_attachments
 from quorate_office.elections import draft_places, drafting, set_drafts
 from quorate_office.elections.refusals import EndPassedError
@@ -36,7 +34,9 @@ from quorate_office.nominations.records import Source, SourceKind, read_calls
 from quorate_office.refusal import Refused
 from quorate_office.roll import named_voters
 from quorate_office.roll.shares.units import UnitError
-from quorate_office.sealed.election_files import announced_names, load_setup
+from quorate_office.sealed.election_files import load_setup
+from quorate_office.votes.lookup import announced_names, look_up, look_up_or_none
+from quorate_office.votes.vote import Vote
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.office_pb2 import Draft
@@ -72,7 +72,7 @@ from quorate_web.desk.elections.election_form import (
 )
 from quorate_web.desk.elections.home import list_elections
 from quorate_web.desk.elections.question_form import Fields, details_in, groups_of
-from quorate_web.desk.elections.status import find_election, read_status
+from quorate_web.desk.elections.status import find_election, find_status
 from quorate_web.desk.fields import LABELS, FieldError, FormError
 from quorate_web.desk.mail.mail_state import uses_lasting_codes
 from quorate_web.desk.paging import PAGE_SIZE
@@ -96,7 +96,7 @@ class TemplatesPage(Page):
 
     template = "desk/elections/templates.html"
 
-    earlier: Sequence[Election]
+    earlier: Sequence[Vote]
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -177,26 +177,12 @@ async def new(ctx: DeskContext) -> Response:
 
 
 async def _fields_of_election(ctx: DeskContext, name: str) -> FormFields:
-    if election_set := await ctx.desk.run(partial(find_whole, name=name)):
-        return await _fields_of_set(ctx, election_set)
-    details = await ctx.client.get_election_details(name)
-    terms = None
-    if election_hash := details.election.sealed:
-        sealed = await ctx.client.get_sealed_election(name, e=election_hash)
-        terms = with_proposed_complaints(sealed_terms(sealed.definition), details.definition)
-    statements = await long_statements(ctx, details.definition)
-    filled = fields_of(name, details.definition, ctx.zone, terms, statements)
-    return await _with_voters_of(ctx, details.election, filled)
-
-
-async def _fields_of_set(ctx: DeskContext, election_set: ElectionSet) -> FormFields:
-    copy = await ctx.desk.run(
-        lambda client: set_drafts.copy_set(client, ctx.desk.folder, election_set)
-    )
+    vote = await ctx.desk.run(partial(look_up, name=name))
+    copy = await ctx.desk.run(partial(set_drafts.copy_vote, folder=ctx.desk.folder, vote=vote))
     terms = None if copy.sealed is None else with_proposed_complaints(copy.sealed, copy.definition)
     statements = await long_statements(ctx, copy.definition)
-    filled = fields_of(election_set.name, copy.definition, ctx.zone, terms, statements)
-    return with_question_groups(filled, copy)
+    filled = fields_of(name, copy.definition, ctx.zone, terms, statements)
+    return await _with_voters_of(ctx, vote.leading, with_question_groups(filled, copy))
 
 
 async def _with_voters_of(ctx: DeskContext, election: Election, filled: FormFields) -> FormFields:
@@ -214,11 +200,11 @@ async def _with_voters(ctx: DeskContext, logins: Sequence[str], filled: FormFiel
 
 async def _fields_of_repeat(ctx: DeskContext, name: str) -> FormFields:
     """Return an election's fields, with only its undecided questions if it has any."""
-    first = await read_status(ctx, name)
+    first = await find_status(ctx, name)
     if first.publication is None or not first.publication.undecided:
         return await _fields_of_election(ctx, name)
     definition = replace(
-        first.details.definition,
+        first.definition,
         title=ctx.for_members("Repeat: %(title)s") % {"title": first.publication.title},
         questions=questions_to_repeat(first.publication),
     )
@@ -227,7 +213,7 @@ async def _fields_of_repeat(ctx: DeskContext, name: str) -> FormFields:
     if first.sealed:
         terms = with_proposed_complaints(sealed_terms(first.sealed.definition), definition)
     filled = fields_of(name, definition, ctx.zone, terms, statements)
-    return await _with_voters_of(ctx, first.details.election, filled)
+    return await _with_voters_of(ctx, first.vote.leading, filled)
 
 
 @desk_page
@@ -385,9 +371,8 @@ async def _show_conflict(ctx: DeskContext, existing: Path) -> Response:
     """Report that the file exists. If it is a draft, the next submission replaces it."""
     try:
         setup, written = load_setup(ctx.desk.folder, existing.name)
-        is_draft = setup.definition() is None
-        if written.is_set:  # its file stays as it is when it is announced
-            is_draft = await ctx.client.find_set(written.name) is None
+        announced = await ctx.desk.run(partial(look_up_or_none, name=written.name))
+        is_draft = announced is None and setup.definition() is None
     except LocalError:
         is_draft = False
     if not is_draft:

@@ -14,9 +14,7 @@ from urllib.parse import urlencode
 
 from starlette.responses import JSONResponse, Response
 
-from quorate_client import ElectionDetails, ElectionSet, GetResultsOutcome, LocalError
-from quorate_client.models import count_ballot_changes
-from quorate_client.validation import from_microseconds
+from quorate_client import Client, ElectionDetails, GetResultsOutcome, LocalError
 from quorate_counting.decision import runoff_candidates, runoff_question
 from quorate_counting.publishing.certificate import NamedVotes
 from quorate_counting.publishing.percentages import percentage
@@ -24,8 +22,7 @@ from quorate_counting.publishing.rule_wording import describe_withdrawal
 from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.questions import Question
 from quorate_counting.result import QuorumCheck
-from quorate_office.election_sets import find_set
-from quorate_office.elections import restores, set_state
+from quorate_office.elections import restores
 from quorate_office.elections.closing import (
     closing_warnings,
     doubt_about_closing,
@@ -42,7 +39,9 @@ from quorate_office.relay.officer import Progress
 from quorate_office.roll.directory import Member
 from quorate_office.roll.shares.units import weight_unit
 from quorate_office.sealed.election_key import ElectionKey
-from quorate_office.sealed.key_holder import refusal_to_open
+from quorate_office.sealed.key_holder import refusal_to_open, wanted_key
+from quorate_office.votes.lookup import look_up
+from quorate_office.votes.vote import Vote, VoteKind
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import Decision
 from quorate_web.desk.elections.code_count import CodeCountCard, code_count_card
@@ -53,7 +52,7 @@ from quorate_web.desk.elections.register import number_of
 from quorate_web.desk.elections.relay_state import progress_of, relay_of, trustee_page_hash
 from quorate_web.desk.elections.results import read_named_votes
 from quorate_web.desk.elections.set_page import PartRow, part_rows
-from quorate_web.desk.elections.status import ElectionStatus, read_status
+from quorate_web.desk.elections.status import ElectionStatus, status_of
 from quorate_web.desk.elections.turnout_chart import TurnoutChart, turnout_chart
 from quorate_web.desk.fields import FieldError, format_timestamp
 from quorate_web.desk.hosting.before_opening import Card, check_before_opening
@@ -191,7 +190,7 @@ class InterruptedSetPage(Page):
 
     template = "desk/elections/set_interrupted.html"
 
-    election_set: ElectionSet
+    vote: Vote
     key: KeyState | None
     error: Text | None
     errors: Sequence[FieldError]
@@ -228,7 +227,7 @@ async def show_error(
 
 def _too_few_ballots(status: ElectionStatus) -> Text | None:
     sealed = status.sealed
-    if sealed is None or status.parts or not sealed.response.waits_for:
+    if sealed is None or status.own is None or not sealed.response.waits_for:
         return None
     refusal = refusal_to_open(sealed.definition, sealed.response.voted)
     return None if refusal is None else describe_error(refusal)
@@ -237,53 +236,53 @@ def _too_few_ballots(status: ElectionStatus) -> Text | None:
 async def _show(
     ctx: DeskContext, name: str, error: Text | FieldError | None = None, *, is_stuck: bool = False
 ) -> Response:
-    election_set = await ctx.desk.run(partial(find_set, name=name))
-    if election_set is not None and election_set.unannounced:
-        return await _show_interrupted(ctx, election_set, error)
-    status = await read_status(ctx, name)
-    key = await asyncio.to_thread(_key_state, ctx.desk.folder, status, election_set)
+    vote = await ctx.desk.run(partial(look_up, name=name, as_officer=True))
+    whole = vote.with_siblings
+    if whole.unannounced:
+        return await _show_interrupted(ctx, whole, error)
+    status = await status_of(ctx, vote)
+    key = await _key_state(ctx, status)
     spare_file = backup_name(name) if key and key.is_kept and not key.is_missing else ""
     is_just_announced = ctx.query("then") == "invite"
     if is_just_announced and status.next_step == "invite" and not ctx.desk.sign_in_with:
         return redirect("/mail", election=name, opened=status.state, spare=spare_file)
 
-    details = status.details
-    election = details.election
+    own = status.own
+    details = status.slowest.details
+    turnout = details.election.turnout
     publication = status.publication
     relay = relay_of(ctx.desk, status.sealed) if status.next_step == "trustees" else None
-    site = site_for(ctx.desk, ctx.desk.organisation, election.groups).rstrip("/")
-    has_public_link = "extend" in status.offered and not election.meeting
+    site = site_for(ctx.desk, ctx.desk.organisation, vote.groups).rstrip("/")
+    has_public_link = "extend" in status.offered and not vote.meeting
     affected = await _affected_by_restore(ctx, status)
     page = ElectionPage(
         election_status=status,
-        title=await _title(ctx, details),
-        decision=await number_of(ctx, name) if election.is_decision else None,
-        call=await asyncio.to_thread(
-            find_call, ctx.desk.folder, election.meeting or election.part_of or name
-        ),
+        title=await _title(ctx, vote),
+        decision=await number_of(ctx, name) if vote.kind == VoteKind.DECISION else None,
+        call=await asyncio.to_thread(find_call, ctx.desk.folder, vote.whole),
         voting_site=site,
         auditors_link=await _auditors_link(ctx, status, site),
-        public_link=public_link(ctx.desk, name, election.groups) if has_public_link else None,
+        public_link=public_link(ctx.desk, name, vote.groups) if has_public_link else None,
         attempts=await count_attempts(ctx),
         affected=affected,
         reopening_end=await _reopening_end(ctx, affected),
-        code_count=None if status.parts else await _code_count(ctx, details),
-        districts=part_rows(ctx, status),
-        removed_parts=set_state.removed_parts(election_set) if election_set else [],
-        has_untold_change=_has_untold_change(status, election_set),
-        whole_title=election_set.terms.title if election_set else "",
+        code_count=await _code_count(ctx, details) if own else None,
+        districts=[] if own else part_rows(ctx, status.parts),
+        removed_parts=vote.removed_parts,
+        has_untold_change=_has_untold_change(status),
+        whole_title=whole.title,
         done=ctx.query("done"),
         error=None if isinstance(error, FieldError) else error,
         errors=[error] if isinstance(error, FieldError) else [],
         filled=ctx.filled,
-        share=percentage(election.turnout.voted, election.turnout.eligible, gettext=ctx.gettext),
+        share=percentage(turnout.voted, turnout.eligible, gettext=ctx.gettext),
         chart=await _chart(ctx, status),
-        quorums=_quorums(details),
-        unit=details.definition.weight_unit,
+        quorums=_quorums(details) if own else {},
+        unit=status.definition.weight_unit,
         list_unit=await _list_unit(ctx, status),
         missing=await _missing_members(ctx, status),
-        withdrawals=[] if status.parts else _withdrawal_offers(ctx, details),
-        ends=format_timestamp(from_microseconds(election.end_time.ToMicroseconds()), ctx.zone),
+        withdrawals=_withdrawal_offers(ctx, details) if own else [],
+        ends=format_timestamp(vote.ends, ctx.zone),
         zone=ctx.form.value("zone") or ctx.zone,
         closing_warnings=await _closing_warnings(ctx, status),
         early_deadline=paper_deadline_after_closing(details),
@@ -295,7 +294,7 @@ async def _show(
         trustee_page_hash=trustee_page_hash,
         is_stuck=is_stuck,
         too_few_ballots=_too_few_ballots(status),
-        untold=await _untold_annulments(ctx, status, election_set),
+        untold=await _untold_annulments(ctx, vote),
         outcomes=sections(publication, ctx.gettext) if publication else [],
         remarks=remarks_for(ctx, publication) if publication else [],
         named_votes=await read_named_votes(ctx, publication, ctx.gettext),
@@ -306,16 +305,12 @@ async def _show(
 
 
 async def _show_interrupted(
-    ctx: DeskContext, election_set: ElectionSet, error: Text | FieldError | None
+    ctx: DeskContext, vote: Vote, error: Text | FieldError | None
 ) -> Response:
-    key = None
-    if election_set.terms.is_sealed:
-        key_place = ElectionKey.find(ctx.desk.folder, election_set.terms.set_id)
-        signing_key = election_set.terms.signing_key
-        key = await asyncio.to_thread(_read_key_state, key_place, signing_key, is_needed=True)
+    read_key = partial(_read_key_state, folder=ctx.desk.folder, vote=vote, is_needed=True)
     page = InterruptedSetPage(
-        election_set=election_set,
-        key=key,
+        vote=vote,
+        key=await ctx.desk.run(read_key) if vote.is_sealed else None,
         error=None if isinstance(error, FieldError) else error,
         errors=[error] if isinstance(error, FieldError) else [],
         filled=ctx.filled,
@@ -323,50 +318,43 @@ async def _show_interrupted(
     return ctx.render_page(page, 200 if error is None else 422)
 
 
-async def _untold_annulments(
-    ctx: DeskContext, status: ElectionStatus, election_set: ElectionSet | None
-) -> list[Untold]:
-    untold = [await untold_annulment(ctx, status.details.election)]
-    if election_set is not None and status.parts and not ctx.is_refresh:
-        untold += [await untold_annulment(ctx, part) for part in election_set.parts]
-        untold += [
-            await untold_removal(ctx, name) for name in set_state.removed_parts(election_set)
-        ]
+async def _untold_annulments(ctx: DeskContext, vote: Vote) -> list[Untold]:
+    untold = [await untold_annulment(ctx, vote)]
+    if vote.is_set and not ctx.is_refresh:
+        untold += [await untold_annulment(ctx, Vote.of_election(part)) for part in vote.parts]
+        untold += [await untold_removal(ctx, name) for name in vote.removed_parts]
     return [members for members in untold if members is not None]
 
 
-def _has_untold_change(status: ElectionStatus, election_set: ElectionSet | None) -> bool:
-    election = status.details.election
-    if not status.is_running or not status.mail.lacks_correction(election):
+def _has_untold_change(status: ElectionStatus) -> bool:
+    vote = status.vote
+    if not vote.is_running or not status.mail.lacks_correction(vote):
         return False
-    if election_set is None or not status.is_part:
-        return True
     # A notice on all ballots is mailed once, from the page of the whole set.
-    return count_ballot_changes(election) > count_ballot_changes(election_set.as_election())
+    return not vote.is_part or vote.ballot_changes > vote.with_siblings.ballot_changes
 
 
 async def _closing_warnings(ctx: DeskContext, status: ElectionStatus) -> list[Text]:
-    election = status.details.election
-    warnings: Sequence[str] = closing_warnings(election)
-    if (status.parts or election.meeting) and "close" in status.allowed:
-        doubt = await ctx.desk.run(partial(doubt_about_closing, vote=election.name))
+    vote = status.vote
+    warnings: Sequence[str] = closing_warnings(status.own.election) if status.own else []
+    if (vote.is_set or vote.meeting) and "close" in status.allowed:
+        doubt = await ctx.desk.run(partial(doubt_about_closing, vote=vote))
         warnings = doubt.messages if doubt else []
     return [error_text(warning) for warning in warnings]
 
 
-async def _title(ctx: DeskContext, details: ElectionDetails) -> str:
+async def _title(ctx: DeskContext, vote: Vote) -> str:
     """Return the title that members see. A meeting's secret vote has it only in the meeting."""
-    election = details.election
-    if election.meeting and election.sealed:
-        meeting = await ctx.client.get_meeting(election.meeting)
-        if vote := meeting.vote(election.name):
-            return vote.draft.title
-    return election.title or details.definition.title
+    if vote.meeting and vote.is_sealed:
+        meeting = await ctx.client.get_meeting(vote.meeting)
+        if item := meeting.vote(vote.name):
+            return item.draft.title
+    return vote.title
 
 
 async def _auditors_link(ctx: DeskContext, status: ElectionStatus, site: str) -> str:
     """Return the link with which outsiders can read an election for members only, or ""."""
-    election = status.details.election
+    election = status.vote
     if not election.members_only or not site or election.meeting or ctx.is_refresh:
         return ""
     token = to_base64(await ctx.client.get_read_token(election.name))
@@ -377,9 +365,9 @@ async def _affected_by_restore(
     ctx: DeskContext, status: ElectionStatus
 ) -> restores.Affected | None:
     """Return what a restore means for the election, if it may have lost ballots."""
-    election = status.details.election
+    election = status.vote
     is_left_to_meeting = bool(election.meeting) and not election.held
-    if not election.HasField("restore") or is_left_to_meeting or status.is_part:
+    if election.restore is None or is_left_to_meeting or election.is_part:
         return None
     return await ctx.desk.run(lambda client: restores.describe(client, ctx.desk.folder, election))
 
@@ -400,10 +388,10 @@ async def _code_count(ctx: DeskContext, details: ElectionDetails) -> CodeCountCa
 
 
 async def _chart(ctx: DeskContext, status: ElectionStatus) -> TurnoutChart | None:
-    if status.state != "OPEN" or status.parts:
+    if status.state != "OPEN" or status.own is None:
         return None
-    samples = await asyncio.to_thread(history, ctx.desk.folder, status.details)
-    return turnout_chart(samples, status.details) if samples else None
+    samples = await asyncio.to_thread(history, ctx.desk.folder, status.own.details)
+    return turnout_chart(samples, status.own.details) if samples else None
 
 
 def _quorums(details: ElectionDetails) -> dict[QuorumCheck, list[int]]:
@@ -427,11 +415,11 @@ async def _list_unit(ctx: DeskContext, status: ElectionStatus) -> str:
 
 
 async def _missing_members(ctx: DeskContext, status: ElectionStatus) -> list[Member]:
-    if not status.takes_corrections or status.is_part or ctx.is_refresh:
+    if not status.takes_corrections or status.vote.is_part or ctx.is_refresh:
         return []
-    name = status.details.election.name
+    vote = status.vote
     try:
-        return await ctx.desk.run(lambda client: missing_members(client, ctx.desk.codes(), name))
+        return await ctx.desk.run(lambda client: missing_members(client, ctx.desk.codes(), vote))
     except LocalError:  # the members' pages report a damaged code list
         return []
 
@@ -448,27 +436,22 @@ def _withdrawal_offers(ctx: DeskContext, details: ElectionDetails) -> list[Withd
     return offers
 
 
-def _key_state(
-    folder: Path, status: ElectionStatus, election_set: ElectionSet | None
-) -> KeyState | None:
+async def _key_state(ctx: DeskContext, status: ElectionStatus) -> KeyState | None:
     """Return the state of the officer's key, while the election needs it."""
-    sealed = status.sealed
-    if sealed is None or not status.is_held or status.is_part:
+    if not status.slowest.has_key_holder or status.vote.is_part:
         return None
     if not status.needs_key and "extend" not in status.allowed:
         return None
-    if election_set:
-        key_id = election_set.terms.set_id
-        signing_key = election_set.terms.signing_key
-    else:
-        key_id = sealed.definition.election_id
-        signing_key = sealed.definition.trustees[0].signing_key
-    key = ElectionKey.find(folder, key_id)
-    return _read_key_state(key, signing_key, is_needed=status.needs_key)
+    folder = ctx.desk.folder
+    return await ctx.desk.run(
+        partial(_read_key_state, folder=folder, vote=status.vote, is_needed=status.needs_key)
+    )
 
 
-def _read_key_state(key: ElectionKey, signing_key: bytes, *, is_needed: bool) -> KeyState:
-    is_kept = key.has_passphrase_for(signing_key)
+def _read_key_state(client: Client, folder: Path, vote: Vote, *, is_needed: bool) -> KeyState:
+    wanted = wanted_key(client, vote)
+    key = ElectionKey.find(folder, wanted.election_id)
+    is_kept = key.has_passphrase_for(wanted.signing_key)
     try:
         key.read()
     except LocalError:
@@ -483,7 +466,7 @@ def _read_key_state(key: ElectionKey, signing_key: bytes, *, is_needed: bool) ->
 
 async def _runoff_offer(ctx: DeskContext, status: ElectionStatus) -> RunoffOffer | None:
     first_round = status.publication
-    if first_round is None or not status.needs_runoff:
+    if first_round is None or not status.slowest.needs_runoff:
         return None
     questions = [
         runoff_question(question, result)
@@ -491,7 +474,7 @@ async def _runoff_offer(ctx: DeskContext, status: ElectionStatus) -> RunoffOffer
         if runoff_candidates(question, result)
     ]
     language = ctx.desk.organisation.document_language()
-    first_title = status.details.definition.title
+    first_title = status.definition.title
     return RunoffOffer(
         name=default_name(first_round.name, language, is_sealed=bool(status.sealed)),
         title=Wording(ctx.title_language).plain("runoff.title", title=first_title),
@@ -502,7 +485,7 @@ async def _runoff_offer(ctx: DeskContext, status: ElectionStatus) -> RunoffOffer
 
 async def _runoff_preflight(ctx: DeskContext, status: ElectionStatus, name: str) -> Card | None:
     """Return the checks for a run-off that opens from this page. A sealed one has a setup page."""
-    if not status.needs_runoff or status.sealed or status.has_runoff:
+    if status.own is None or "runoff" not in status.steps or status.sealed:
         return None
     page_url = f"/election?{urlencode({'name': name})}"
-    return await check_before_opening(ctx, status.details.election.groups, page_url)
+    return await check_before_opening(ctx, status.vote.groups, page_url)

@@ -13,12 +13,14 @@ from quorate_client import (
     Client,
     LocalError,
 )
-from quorate_office.election_sets import find_set
 from quorate_office.elections import manage, restores
 from quorate_office.jobs.runner import is_in_service
 from quorate_office.mail import Kind, Request
 from quorate_office.mail.untold import Untold
+from quorate_office.votes.lookup import look_up, look_up_or_none
+from quorate_office.votes.vote import Vote
 from quorate_web.desk.elections.election_page import show_error
+from quorate_web.desk.elections.status import find_status
 from quorate_web.desk.fields import FormError
 from quorate_web.desk.mail.mail_state import sender_of, untold_removal
 from quorate_web.desk.refusals import describe_error
@@ -46,10 +48,10 @@ async def extend(ctx: DeskContext) -> Response:
         return await show_error(ctx, invalid.errors[0].message)
     mails_members = ctx.form.is_set("tell")
 
-    def extend_and_mail(client: Client, name: str) -> ActionResult:
-        result = manage.extend(client, name, ends, action_id=ctx.action_id)
+    def extend_and_mail(client: Client, vote: Vote) -> ActionResult:
+        result = manage.extend(client, vote, ends, action_id=ctx.action_id)
         if mails_members and result.outcome == ActionOutcome.DONE:
-            sender_of(ctx.desk).start(Request(name, Kind.EXTENSION))
+            sender_of(ctx.desk).start(Request(vote.name, Kind.EXTENSION))
         return result
 
     return await submit(ctx, extend_and_mail, done="told" if mails_members else "extended")
@@ -67,8 +69,8 @@ async def reopen(ctx: DeskContext) -> Response:
         return await show_error(ctx, lazy("First put this desk into service"))
     has_mail_account = ctx.desk.organisation.mail.is_set_up
 
-    def reopen_and_mail(client: Client, name: str) -> ActionResult:
-        reopened = restores.reopen(client, name, ends, action_id=ctx.action_id)
+    def reopen_and_mail(client: Client, vote: Vote) -> ActionResult:
+        reopened = restores.reopen(client, vote, ends, action_id=ctx.action_id)
         if has_mail_account and reopened.act.outcome == ActionOutcome.DONE:
             sender_of(ctx.desk).start(reopened.mail)
         return reopened.act
@@ -94,10 +96,10 @@ async def annul(ctx: DeskContext) -> Response:
         manage.check_reason(reason)
         if not confirmed(ctx):
             return await ask_to_confirm(ctx)
-        election_set = await ctx.desk.run(partial(find_set, name=name))
+        vote = await ctx.desk.run(partial(look_up, name=name, removed=True))
         ended = await ctx.desk.run(
             lambda client: manage.annul(
-                client, ctx.desk.folder, name, reason, action_id=ctx.action_id
+                client, ctx.desk.folder, vote, reason, action_id=ctx.action_id
             )
         )
     except LocalError as error:
@@ -105,8 +107,9 @@ async def annul(ctx: DeskContext) -> Response:
     if ended.act.outcome == ActionOutcome.DONE:  # an election that stays gives ANNULLED
         if untold := await untold_removal(ctx, name):
             return ctx.render_page(RemovedPage(untold=untold))
-        if election_set is not None and await ctx.client.find_set(election_set.name):
-            return redirect("/election", name=election_set.name)  # the other parts are left
+        rest = await ctx.desk.run(partial(look_up_or_none, name=vote.whole))
+        if vote.is_part and rest is not None:
+            return redirect("/election", name=vote.whole)  # the other parts are left
         return ctx.show_message(
             lazy("%(name)s is annulled", name=name),
             lazy("Nobody had voted, so the election was deleted. You can use its name again."),
@@ -127,19 +130,18 @@ async def confirm(ctx: DeskContext) -> Response:
     """Confirm a sealed election's outcome as final."""
     if not confirmed(ctx):
         return await ask_to_confirm(ctx)
-    if until := await ctx.desk.run(
-        partial(manage.open_to_complaints_until, name=ctx.form.value("name"))
-    ):
+    status = await find_status(ctx, ctx.form.value("name"))
+    if until := await ctx.desk.run(partial(manage.open_to_complaints_until, status=status)):
         error = lazy(
             "The time for complaints ends: %(when)s. You can confirm the result only after that.",
             when=End(until),
         )
         return await show_error(ctx, error)
-    return await submit(ctx, lambda client, name: manage.confirm(client, ctx.desk.folder, name).act)
+    return await submit(ctx, lambda client, vote: manage.confirm(client, ctx.desk.folder, vote).act)
 
 
 async def submit(
-    ctx: DeskContext, action: Callable[[Client, str], ActionResult], *, done: str = ""
+    ctx: DeskContext, action: Callable[[Client, Vote], ActionResult], *, done: str = ""
 ) -> Response:
     """Run an action on the election that the form names, and show the election again.
 
@@ -147,7 +149,7 @@ async def submit(
     """
     name = ctx.form.value("name")
     try:
-        result = await ctx.desk.run(lambda client: action(client, name))
+        result = await ctx.desk.run(lambda client: action(client, look_up(client, name)))
     except LocalError as error:
         return await show_error(ctx, describe_error(error))
     return ctx.after_action(result, lambda: redirect("/election", name=name, done=done))

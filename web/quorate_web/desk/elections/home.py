@@ -4,7 +4,7 @@ A new organisation sees the way to its first election instead.
 """
 
 import asyncio
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
 from typing import NamedTuple
@@ -12,8 +12,6 @@ from typing import NamedTuple
 from starlette.responses import Response
 
 from quorate_client import (
-    ElectionSet,
-    ElectionState,
     LocalError,
     MeetingState,
     MeetingSummary,
@@ -23,18 +21,19 @@ from quorate_client import (
 )
 from quorate_office.checks.continuous.troubles import Kind, Trouble
 from quorate_office.committees.register import new_year_offset_s
-from quorate_office.election_sets import interrupted_sets, join_parts
 from quorate_office.elections import practice
 from quorate_office.mail.untold import Untold
 from quorate_office.organisation.settings import Organisation
-from quorate_office.sealed.election_files import announced_names, unannounced_files
+from quorate_office.votes.draft_files import unannounced_files
+from quorate_office.votes.lookup import announced_names, as_votes, interrupted_sets
+from quorate_office.votes.vote import Vote, VoteKind
 from quorate_proto.v1.election_pb2 import Election, Restore
 from quorate_proto.v1.office_pb2 import Draft, RollFreeze
 from quorate_web.desk.continuous_checks import TroubleReport, current_troubles, report_troubles
 from quorate_web.desk.elections.freezes import orphaned_freezes
 from quorate_web.desk.elections.progress import is_running
 from quorate_web.desk.elections.set_summary import was_interrupted
-from quorate_web.desk.elections.status import ElectionStatus, read_status
+from quorate_web.desk.elections.status import ElectionStatus, find_status
 from quorate_web.desk.hosting.chores import Chores, read_chores
 from quorate_web.desk.mail.mail_state import untold_removals
 from quorate_web.desk.paging import PAGE_SIZE
@@ -58,7 +57,6 @@ _NO_MAJORITY = {Kind.NO_VOTING, Kind.CUT_OFF}
 _MAJORITY_TROUBLES = {*_NO_MAJORITY, Kind.NODE_DOWN}
 _DISABLING = {*_NO_MAJORITY, Kind.DESK_DISK, Kind.DESK_CERTIFICATE, Kind.CA_CERTIFICATE}
 """The troubles that explain why the elections cannot be shown."""
-_RUNNING = {ElectionState.OPEN, ElectionState.ANNOUNCED}
 
 
 class Setup(NamedTuple):
@@ -77,13 +75,12 @@ class HomePage(Page):
 
     detailed: Sequence[ElectionStatus]
     """The most urgent elections."""
-    others: Sequence[Election]
+    others: Sequence[Vote]
     decisions: Sequence[ElectionStatus]
     """The unfinished decisions, and the latest."""
-    state_names: Mapping[int, str]
     drafts: Sequence[Draft]
     setups: Sequence[Setup]
-    interrupted: Sequence[ElectionSet]
+    interrupted: Sequence[Vote]
     """The sets that lack some of their parts."""
     being_opened: Sequence[str]
     """The names of those on which this desk is working."""
@@ -150,8 +147,8 @@ async def _home_page(
     interrupted = await ctx.desk.run(
         partial(interrupted_sets, elections=announced, drafts=set_names)
     )
-    interrupted_names = {election_set.name for election_set in interrupted}
-    waiting_parts = {part for election_set in interrupted for part in election_set.unannounced}
+    interrupted_names = {vote.name for vote in interrupted}
+    waiting_parts = {part for vote in interrupted for part in vote.unannounced}
     elections = [
         election
         for election in await _listed(ctx, announced)
@@ -173,7 +170,6 @@ async def _home_page(
         detailed=[status for status in statuses if status is not None],
         others=elections[MAX_DETAILED:],
         decisions=await _decisions(ctx, announced),
-        state_names={state.value: state.name for state in ElectionState},
         drafts=drafts,
         setups=[
             await _setup(ctx, file, written)
@@ -211,7 +207,7 @@ def _settings_error(ctx: DeskContext) -> Text | None:
     return None
 
 
-async def list_elections(ctx: DeskContext) -> Sequence[Election]:
+async def list_elections(ctx: DeskContext) -> Sequence[Vote]:
     """Return the running elections by their end, and then the others, the latest first.
 
     Decisions and the votes of meetings are left out. A set stands in the place of its parts.
@@ -219,8 +215,8 @@ async def list_elections(ctx: DeskContext) -> Sequence[Election]:
     return await _listed(ctx, await _announced(ctx))
 
 
-async def _listed(ctx: DeskContext, announced: Sequence[Election]) -> Sequence[Election]:
-    return _by_urgency(ctx, await ctx.desk.run(partial(join_parts, elections=announced)))
+async def _listed(ctx: DeskContext, announced: Sequence[Election]) -> Sequence[Vote]:
+    return _by_urgency(ctx, await ctx.desk.run(partial(as_votes, elections=announced)))
 
 
 async def _announced(ctx: DeskContext) -> list[Election]:
@@ -230,34 +226,33 @@ async def _announced(ctx: DeskContext) -> list[Election]:
     ]
 
 
-def _by_urgency(ctx: DeskContext, announced: Sequence[Election]) -> Sequence[Election]:
+def _by_urgency(ctx: DeskContext, announced: Sequence[Vote]) -> Sequence[Vote]:
     is_practising = practice.is_running(ctx.desk.folder)
 
-    def is_listed(election: Election) -> bool:
-        if election.meeting or election.is_decision:
+    def is_listed(election: Vote) -> bool:
+        if election.meeting or election.kind == VoteKind.DECISION:
             return False
         if practice.is_practice(election.groups):
             # A confirmed result cannot be annulled, so it outlasts the practice.
-            return is_practising and election.state != ElectionState.ANNULLED
+            return is_practising and not election.is_annulled
         return True
 
     return sorted(filter(is_listed, announced), key=_urgency)
 
 
-def _urgency(election: Election) -> tuple[int, int]:
-    ends_us = election.end_time.ToMicroseconds()
-    if election.state in _RUNNING or election.paper.awaited:
-        return 0, ends_us
-    return 1, -ends_us
+def _urgency(election: Vote) -> tuple[int, int]:
+    if election.is_running or election.paper.awaited:
+        return 0, election.ends_us
+    return 1, -election.ends_us
 
 
 async def _decisions(ctx: DeskContext, announced: Sequence[Election]) -> list[ElectionStatus]:
-    unfinished = [election for election in announced if election.is_decision]
+    unfinished = [Vote.of_election(election) for election in announced if election.is_decision]
     names = [election.name for election in sorted(unfinished, key=_urgency)]
     offset_s = new_year_offset_s(ctx.desk.organisation.time_zone)
     latest = await ctx.client.list_decisions(page_size=LATEST_DECISIONS, utc_offset_s=offset_s)
     names += [decision.name for decision in latest.decisions if decision.name not in names]
-    return await asyncio.gather(*(read_status(ctx, name) for name in names[:MAX_DECISIONS]))
+    return await asyncio.gather(*(find_status(ctx, name) for name in names[:MAX_DECISIONS]))
 
 
 async def _current_meetings(ctx: DeskContext) -> list[MeetingSummary]:
@@ -265,9 +260,9 @@ async def _current_meetings(ctx: DeskContext) -> list[MeetingSummary]:
     return [meeting async for meeting in meetings if meeting.state != MeetingState.ENDED]
 
 
-async def _status(ctx: DeskContext, election: Election) -> ElectionStatus | None:
+async def _status(ctx: DeskContext, election: Vote) -> ElectionStatus | None:
     try:
-        return await read_status(ctx, election.name)
+        return await find_status(ctx, election.name)
     except NotFound:  # annulled and deleted since it was listed
         return None
 

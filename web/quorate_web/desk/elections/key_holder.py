@@ -28,7 +28,6 @@ from quorate_client import (
 )
 from quorate_common.messages import message_of
 from quorate_counting.definition import Definition
-from quorate_office.election_sets import find_whole
 from quorate_office.elections import set_announcing
 from quorate_office.elections.capacity import setup_warnings
 from quorate_office.roll.directory import Member
@@ -40,6 +39,7 @@ from quorate_office.sealed.kept_passphrases import keeps_passphrases
 from quorate_office.sealed.passphrase import suggest_passphrase
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.sharing import share_for_kept_key
+from quorate_office.votes.lookup import look_up
 from quorate_record.trustees.keystore import KeyFile
 from quorate_web.desk.elections import progress, sealed
 from quorate_web.desk.elections.drafts import (
@@ -342,7 +342,9 @@ async def start_again(ctx: DeskContext) -> Response:
 
 
 async def _find_key(ctx: DeskContext, name: str) -> ElectionKey:
-    return await ctx.desk.run(lambda client: key_holder.find_key(client, ctx.desk.folder, name))
+    return await ctx.desk.run(
+        lambda client: key_holder.find_key(client, ctx.desk.folder, look_up(client, name))
+    )
 
 
 @desk_page
@@ -388,7 +390,7 @@ async def restore(ctx: DeskContext) -> Response:
     name = ctx.form.value("name")
     passphrase = ctx.form.value("passphrase")
     key = await _find_key(ctx, name)
-    wanted = await ctx.desk.run(partial(key_holder.wanted_key, name=name))
+    wanted = await ctx.desk.run(lambda client: key_holder.wanted_key(client, look_up(client, name)))
     try:
         backup = parse_backup(sent_backup(ctx))
         await asyncio.to_thread(key.restore, backup, wanted, passphrase)
@@ -418,15 +420,16 @@ async def open_ballots(ctx: DeskContext) -> Response:
     passphrase = ctx.form.value("passphrase")
     page_url = f"/election?{urlencode({'name': name})}"
     respond = partial(_after_count, name)
+    vote = await ctx.desk.run(partial(look_up, name=name))
 
     def count(client: Client, report: Progress) -> ActionResult:
         return key_holder.open_and_publish(
-            client, ctx.desk.folder, name, passphrase, never_opened=confirmed(ctx), progress=report
+            client, ctx.desk.folder, vote, passphrase, never_opened=confirmed(ctx), progress=report
         )
 
     try:
         election, key = await ctx.desk.run(
-            lambda client: key_holder.find_held(client, ctx.desk.folder, name)
+            lambda client: key_holder.find_held(client, ctx.desk.folder, vote)
         )
         if election.response.waits_for or election.stage == SealedStage.CLOSED:
             await asyncio.to_thread(key.private_keys, passphrase)  # a typo starts no job
@@ -436,7 +439,7 @@ async def open_ballots(ctx: DeskContext) -> Response:
             back_url=page_url,
             next_url=page_url,
             voters=voters,
-            is_set=await ctx.desk.run(partial(find_whole, name=name)) is not None,
+            has_several_ballots=len(vote.standing) > 1,
             respond=respond,
         )
         result = await progress.run(ctx, job, count)

@@ -48,8 +48,8 @@ class Job:
     """The election's size, if `total` counts something other than voters."""
     is_reported: bool = False
     """Whether an officer has seen the outcome."""
-    is_set: bool = False
-    """Whether it works through the parts of a set, which takes a while even with few voters."""
+    has_several_ballots: bool = False
+    """Whether it works through several ballots, which takes a while even with few voters."""
 
     @classmethod
     def for_draft(cls, name: str) -> Self:
@@ -61,12 +61,12 @@ class Job:
     def for_set(cls, name: str, *, back_url: str) -> Self:
         """Return the job that announces a set."""
         query = urlencode({"name": name, "then": "invite"})
-        return cls(name, back_url=back_url, next_url=f"/election?{query}", is_set=True)
+        return cls(name, back_url=back_url, next_url=f"/election?{query}", has_several_ballots=True)
 
     @property
     def is_large(self) -> bool:
         """Whether it may take so long that the officer should see its progress."""
-        if self.is_set:
+        if self.has_several_ballots:
             return self.total > 0
         return (self.voters or self.total) > MAX_AWAITED_VOTERS
 

@@ -20,6 +20,7 @@ from quorate_office.elections import repeating, restores
 from quorate_office.elections.resuming import Reopening, find_reopening
 from quorate_office.sealed import restored
 from quorate_office.sealed.election_key import read_backup
+from quorate_office.votes.lookup import look_up
 from quorate_record.formats import archive
 from quorate_web.desk.fields import FieldError, FormError, format_timestamp
 from quorate_web.desk.refusals import describe_error
@@ -67,7 +68,9 @@ async def show(ctx: DeskContext) -> Response:
 async def hold_again(ctx: DeskContext) -> Response:
     """Draft the repeat of an election, and go to the page that opens it."""
     name = ctx.form.value("name")
-    repeat = await ctx.desk.run(lambda client: repeating.hold_again(client, ctx.desk.folder, name))
+    repeat = await ctx.desk.run(
+        lambda client: repeating.hold_again(client, ctx.desk.folder, look_up(client, name))
+    )
     if repeat.is_announced:
         return redirect("/election", name=repeat.name)
     if repeat.file:

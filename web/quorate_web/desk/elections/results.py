@@ -7,7 +7,6 @@ from typing import NamedTuple
 
 from starlette.responses import Response
 
-from quorate_client import ElectionSet
 from quorate_counting.publishing.certificate import (
     MAX_ORGANISATION_LENGTH,
     AnnulledPart,
@@ -19,12 +18,13 @@ from quorate_counting.publishing.code_count import describe_code_count
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.publishing.sentences import Translate
-from quorate_office.election_sets import find_whole
 from quorate_office.publishing import find_publication, with_tellers
 from quorate_office.results.fetching import certificate_times
 from quorate_office.results.named_votes import describe_roll_call, find_roll_call
-from quorate_office.results.parts import certificate_of_set, list_parts
+from quorate_office.results.parts import join_certificates, list_parts
 from quorate_office.results.rounds import with_rounds
+from quorate_office.votes.lookup import look_up
+from quorate_office.votes.vote import Vote
 from quorate_web.desk.elections.code_count import read_disclosed
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.page import Page
@@ -65,11 +65,6 @@ class SetResultPage(Page):
     part_results: Sequence[PartResult]
 
 
-class _PublishedSet(NamedTuple):
-    election_set: ElectionSet
-    parts: Sequence[Publication | AnnulledPart]
-
-
 @dataclass(frozen=True, kw_only=True)
 class CertificatePage(Page):
     """A result's certificate, to print."""
@@ -88,31 +83,23 @@ class CertificatePage(Page):
 async def result(ctx: DeskContext) -> Response:
     """Show a result with every round of its count. Until there is one, show the election."""
     name = ctx.query("name")
-    publication = await _publication(ctx, name, ctx.language)
-    if publication is None:
-        return await _set_result(ctx, name) or redirect("/election", name=name)
-    page = ResultPage(
-        name=name,
-        publication=publication,
-        questions=sections(publication, ctx.gettext),
-        remarks=remarks_for(ctx, publication),
-    )
-    return ctx.render_page(page)
-
-
-async def _set_result(ctx: DeskContext, name: str) -> Response | None:
-    """Show the results of a set, if this is its name and they are complete."""
-    published = await _published_set(ctx, name, ctx.language)
-    if published is None:
-        return None
+    vote = await ctx.desk.run(partial(look_up, name=name))
+    published = await _published_parts(ctx, vote, ctx.language)
+    if not published:
+        return redirect("/election", name=name)
     parts = [
         PartResult(part.title, note=part.describe(ctx.gettext))
         if isinstance(part, AnnulledPart)
         else PartResult(part.title, part.name, sections(part, ctx.gettext), remarks_for(ctx, part))
-        for part in published.parts
+        for part in published
     ]
-    title = published.election_set.terms.title
-    return ctx.render_page(SetResultPage(name=name, title=title, part_results=parts))
+    publication = published[0]
+    if vote.is_set or isinstance(publication, AnnulledPart):
+        return ctx.render_page(SetResultPage(name=name, title=vote.title, part_results=parts))
+    page = ResultPage(
+        name=name, publication=publication, questions=parts[0].questions, remarks=parts[0].remarks
+    )
+    return ctx.render_page(page)
 
 
 @desk_page
@@ -121,16 +108,15 @@ async def certificate(ctx: DeskContext) -> Response:
     name = ctx.query("name")
     organisation = ctx.query("organisation")[:MAX_ORGANISATION_LENGTH] or ctx.desk.organisation.name
     localizer = ctx.site.renderer.localizers[ctx.document_language]
-    if publication := await _publication(ctx, name, ctx.document_language):
-        words = await _certify(ctx, publication, organisation)
-    elif published := await _published_set(ctx, name, ctx.document_language):
-        parts = [
-            part if isinstance(part, AnnulledPart) else await _certify(ctx, part, organisation)
-            for part in published.parts
-        ]
-        words = certificate_of_set(published.election_set, parts, localizer.catalogue.gettext)
-    else:
+    vote = await ctx.desk.run(partial(look_up, name=name))
+    published = await _published_parts(ctx, vote, ctx.document_language)
+    if not published:
         return redirect("/election", name=name)
+    parts = [
+        part if isinstance(part, AnnulledPart) else await _certify(ctx, part, organisation)
+        for part in published
+    ]
+    words = join_certificates(vote, parts, localizer.catalogue.gettext)
     page = CertificatePage(
         name=name, certificate=words, written_in=localizer.language, organisation=organisation
     )
@@ -161,18 +147,19 @@ async def read_named_votes(
     return describe_roll_call(roll_call, publication, gettext)
 
 
-async def _published_set(ctx: DeskContext, name: str, language: str) -> _PublishedSet | None:
-    """Return the set of this name, once every part that stands has its result."""
-    election_set = await ctx.desk.run(partial(find_whole, name=name))
-    if election_set is None or not election_set.standing:
-        return None
+async def _published_parts(
+    ctx: DeskContext, vote: Vote, language: str
+) -> list[Publication | AnnulledPart]:
+    """Return each part's result or annulment, once every part that stands has its result."""
+    if vote.is_annulled:
+        return []
     parts = list[Publication | AnnulledPart]()
-    for listed in await ctx.desk.run(partial(list_parts, election_set=election_set)):
+    for listed in await ctx.desk.run(partial(list_parts, vote=vote)):
         part = await _publication(ctx, listed, language) if isinstance(listed, str) else listed
         if part is None:
-            return None
+            return []
         parts.append(part)
-    return _PublishedSet(election_set, parts)
+    return parts
 
 
 async def _publication(ctx: DeskContext, name: str, language: str) -> Publication | None:

@@ -15,6 +15,7 @@ from quorate_common.messages import message_of
 from quorate_office.checks.page_check import installed_manifest
 from quorate_office.elections import manage
 from quorate_office.sealed import actions, opening, setups
+from quorate_office.votes.lookup import look_up
 from quorate_record.formats.archive import SUFFIX
 from quorate_record.formats.booth_manifest import hash_of
 from quorate_record.formats.definition import Definition
@@ -76,7 +77,9 @@ async def approve_page(ctx: DeskContext) -> Response:
     """Sign the hash of this version's voting page."""
     name = ctx.form.value("name")
     page_hash = hash_of(await asyncio.to_thread(installed_manifest))
-    result = await ctx.desk.run(lambda client: manage.approve_page(client, name, page_hash))
+    result = await ctx.desk.run(
+        lambda client: manage.approve_page(client, look_up(client, name), page_hash)
+    )
     title = lazy("The voting page's fingerprint is published")
     return ctx.after_action(result, lambda: ctx.show_message(title, Text(page_hash.hex())))
 

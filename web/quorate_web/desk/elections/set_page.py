@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from quorate_counting.publishing.percentages import percentage
 from quorate_counting.publishing.sections import Section, sections
-from quorate_web.desk.elections.status import ElectionStatus
+from quorate_office.elections.status import PartStatus
 from quorate_web.desk.request import DeskContext
 from quorate_web.server.remarks import remarks_for
 
@@ -18,18 +18,18 @@ class PartRow(NamedTuple):
         has_quorum: whether all its quorums are reached. None if it has none.
     """
 
-    status: ElectionStatus
+    status: PartStatus
     share: str
     has_quorum: bool | None
     outcomes: Sequence[Section]
     remarks: Sequence[str]
 
 
-def part_rows(ctx: DeskContext, status: ElectionStatus) -> list[PartRow]:
-    """Return a row for each part of a set. An election has none."""
+def part_rows(ctx: DeskContext, parts: Sequence[PartStatus]) -> list[PartRow]:
+    """Return a row for each part of a set."""
     rows = list[PartRow]()
-    for part in status.parts:
-        turnout = part.details.election.turnout
+    for part in parts:
+        turnout = part.election.turnout
         quorums = part.details.quorums.values()
         publication = part.publication
         row = PartRow(

@@ -16,13 +16,14 @@ from starlette.responses import Response
 from quorate_client import ElectionDetails, NotFound, SealedTerms, SetBallots
 from quorate_client.sealed.definition import settle_rare_weights, state_weighting
 from quorate_counting.definition import Definition
-from quorate_office.election_sets import find_whole
 from quorate_office.election_toml import write_attachments
 from quorate_office.elections.drafting import definition_of
 from quorate_office.elections.runoff import sealed_terms
 from quorate_office.elections.set_drafts import join_definitions, parts_to_announce
 from quorate_office.i18n import LANGUAGES
-from quorate_office.sealed.election_files import FILE_SUFFIX, load_setup
+from quorate_office.sealed.election_files import load_setup
+from quorate_office.votes.draft_files import FILE_SUFFIX
+from quorate_office.votes.lookup import look_up_or_none
 from quorate_proto.v1.election_pb2 import AnnulledBallot, Election, MyElection
 from quorate_record.anonymity import is_rare_weight
 from quorate_record.formats.meeting_vote import MIN_BALLOTS
@@ -156,11 +157,11 @@ async def _choice_of_ballots(ctx: DeskContext, name: str) -> SetBallotsPage | No
         title = written.definition.title
         return SetBallotsPage(title=title, districts=districts, back_url=_file_url(name))
 
-    election_set = await ctx.desk.run(partial(find_whole, name=name))
-    if election_set is None or not election_set.parts:
+    vote = await ctx.desk.run(partial(look_up_or_none, name=name))
+    if vote is None or not (vote.is_set and vote.parts):
         return None
-    parts = [await ctx.client.get_election_details(part.name) for part in election_set.parts]
-    title = election_set.terms.title
+    parts = [await ctx.client.get_election_details(part.name) for part in vote.parts]
+    title = vote.title
     whole = join_definitions(title, [part.definition for part in parts]).definition
     sources = [(part.definition, part.election.name, None) for part in parts]
     districts = await summarize(ctx, whole, sources)

@@ -30,11 +30,11 @@ from quorate_office.mail.printed import Printed
 from quorate_office.mail.printing import PAGES_FILE, TABLE_FILE, Letters, Order, prepare_letters
 from quorate_office.organisation.mail_account import SettingError
 from quorate_office.results.code_count import record_all_shown, record_shown
-from quorate_proto.v1.election_pb2 import Election
+from quorate_office.votes.lookup import running_votes
+from quorate_office.votes.vote import Vote
 from quorate_web.desk.account_log import record
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.mail.mail_state import site_for, subject_of, uses_lasting_codes
-from quorate_web.desk.paging import current_elections
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.desk.state import DeskSite, keep_recent
@@ -67,9 +67,9 @@ class LettersPage(Page):
 
     template = "desk/mail/letters.html"
 
-    election: Election | None
+    election: Vote | None
     is_practice: bool
-    elections: Sequence[Election]
+    elections: Sequence[Vote]
     """The elections to choose from, if the request names none."""
     has_lasting_codes: bool
     """Whether to offer letters for all elections to come."""
@@ -149,7 +149,7 @@ async def _show_form(ctx: DeskContext, form: Form, *errors: FieldError) -> Respo
         election=election,
         is_practice=election is not None and practice.is_practice(election.groups),
         only_name=await _display_name(ctx, form.value("only")),
-        elections=await current_elections(ctx),
+        elections=await ctx.desk.run(running_votes),
         has_lasting_codes=not name and await uses_lasting_codes(ctx),
         errors=errors,
         filled=form.fields,

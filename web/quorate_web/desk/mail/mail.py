@@ -11,7 +11,6 @@ from dataclasses import dataclass
 from starlette.responses import Response
 
 from quorate_client import ElectionState, LocalError
-from quorate_office.election_sets import is_part, join_parts
 from quorate_office.elections import practice
 from quorate_office.jobs.mail import Run
 from quorate_office.jobs.mail_status import MailState, MailStatus, read_mail_status
@@ -22,7 +21,8 @@ from quorate_office.mail.queue import Listing
 from quorate_office.mail.singles import send_again
 from quorate_office.organisation.mail_account import MailAccount, SettingError
 from quorate_office.results.code_count import record_practice_shown
-from quorate_proto.v1.election_pb2 import Election
+from quorate_office.votes.lookup import list_votes
+from quorate_office.votes.vote import Vote
 from quorate_web.desk.fields import DeskForm, FieldError, FormError
 from quorate_web.desk.mail.mail_state import (
     SAMPLE_SITE,
@@ -36,7 +36,7 @@ from quorate_web.desk.mail.mail_state import (
     uses_lasting_codes,
 )
 from quorate_web.desk.mail.portal_state import PortalLack, portal_for, portal_lack
-from quorate_web.desk.paging import CURRENT, PAGE_SIZE, TablePage, fetch_page
+from quorate_web.desk.paging import TablePage, fetch_page
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.form import FormFields
@@ -57,7 +57,7 @@ _PAGES_WITH_RETRY = frozenset({"/election", "/meeting", "/nominations"})
 class Topic:
     """The mail that a request is about. `site` is where its links lead, or ""."""
 
-    election: Election
+    election: Vote
     kind: Kind
     mailer: Mailer
     site: str
@@ -70,7 +70,7 @@ class Topic:
     @property
     def is_current(self) -> bool:
         """Whether the election is open, or will open."""
-        return self.election.state in CURRENT
+        return self.election.is_running
 
     @property
     def is_practice(self) -> bool:
@@ -101,7 +101,7 @@ class Topic:
 class ElectionCard:
     """One election on the overview."""
 
-    election: Election
+    election: Vote
     is_current: bool
     mail: MailState
 
@@ -223,8 +223,8 @@ def _parameter(ctx: DeskContext, name: str) -> str:
 async def _read_topic(ctx: DeskContext) -> Topic:
     election = await subject_of(ctx, _parameter(ctx, "election"))
     has_own_mail = bool(election.annulled_because) or _parameter(ctx, "kind") == Kind.CORRECTION
-    if is_part(election) and not has_own_mail:
-        election = await subject_of(ctx, election.part_of)
+    if not has_own_mail:
+        election = election.with_siblings
     has_form = bool(ctx.form.fields)
     offers_result = election.state == ElectionState.PUBLISHED and not has_form
     default_kind = Kind.RESULTS if offers_result else Kind.INVITATION
@@ -244,7 +244,7 @@ async def mail(ctx: DeskContext) -> Response:
     if ctx.query("election"):
         return await _show(ctx, await _read_topic(ctx))
     elections = await _list_elections(ctx)
-    has_current = any(election.state in CURRENT for election in elections)
+    has_current = any(election.is_running for election in elections)
     page = OverviewPage(
         account=ctx.desk.organisation.mail,
         offers_letters=has_current or await uses_lasting_codes(ctx),
@@ -252,24 +252,18 @@ async def mail(ctx: DeskContext) -> Response:
         usage=await asyncio.to_thread(usage, ctx.desk.folder),
         mailbox=await asyncio.to_thread(mailbox_warning, mailer_for(ctx.desk)),
         cards=[
-            ElectionCard(election, election.state in CURRENT, await mail_state(ctx, election))
+            ElectionCard(election, election.is_running, await mail_state(ctx, election))
             for election in elections[:MAX_ELECTIONS_SHOWN]
         ],
     )
     return ctx.render_page(page)
 
 
-async def _list_elections(ctx: DeskContext) -> list[Election]:
+async def _list_elections(ctx: DeskContext) -> list[Vote]:
     """Return the elections that can have mail: the current ones first, then by latest end."""
-    elections = [
-        election
-        async for election in ctx.client.list_elections(page_size=PAGE_SIZE, past_decisions=False)
-        if election.state != ElectionState.ANNULLED and not election.meeting
-    ]
-    if any(election.part_of for election in elections):
-        elections = await ctx.desk.run(lambda client: join_parts(client, elections))
-    elections.sort(key=lambda election: (election.state not in CURRENT, -election.end_time.seconds))
-    return elections
+    votes = await ctx.desk.run(list_votes)
+    with_mail = [vote for vote in votes if not vote.is_annulled and not vote.meeting]
+    return sorted(with_mail, key=lambda vote: (not vote.is_running, -vote.ends_us))
 
 
 async def _show(

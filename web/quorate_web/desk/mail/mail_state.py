@@ -26,7 +26,7 @@ from quorate_office.mail.meeting_mail import find_topic, find_untold, find_untol
 from quorate_office.mail.singles import SingleMail, read_single_mail
 from quorate_office.mail.untold import Untold
 from quorate_office.organisation.settings import Organisation
-from quorate_proto.v1.election_pb2 import Election
+from quorate_office.votes.vote import Vote
 from quorate_web.desk.paging import PAGE_SIZE
 from quorate_web.desk.request import DeskContext
 from quorate_web.desk.state import DeskSite
@@ -72,7 +72,7 @@ def mailbox_warning(mailer: Mailer) -> MailboxWarning | None:
     return MailboxWarning(failure.at, error_text(failure.problem))
 
 
-async def subject_of(ctx: DeskContext, name: str) -> Election:
+async def subject_of(ctx: DeskContext, name: str) -> Vote:
     """Return the election or meeting that mail is about; see `find_topic`."""
     return await ctx.desk.run(lambda client: find_topic(client, ctx.desk.folder, name))
 
@@ -115,7 +115,7 @@ def sender_of(desk: DeskSite) -> BackgroundSender:
     return slot.sender
 
 
-async def mail_state(ctx: DeskContext, election: Election | str) -> MailState:
+async def mail_state(ctx: DeskContext, election: Vote | str) -> MailState:
     """Return an election's mail for `desk/mail/state.html`. An unusable queue counts as empty."""
     desk = ctx.desk
     return await asyncio.to_thread(
@@ -153,7 +153,7 @@ async def untold_cancellations(ctx: DeskContext) -> Sequence[Untold]:
     return ()
 
 
-async def untold_annulment(ctx: DeskContext, election: Election) -> Untold | None:
+async def untold_annulment(ctx: DeskContext, election: Vote) -> Untold | None:
     """Return who has not been told that an election is annulled, like `untold_members`."""
     if election.annulled_because and not election.meeting:
         with suppress(LocalError):

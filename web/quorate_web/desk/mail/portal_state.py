@@ -8,7 +8,7 @@ from quorate_office.accounts.portal import portal_address
 from quorate_office.checks.before_opening.checks import check_portal, with_portal_needs
 from quorate_office.checks.before_opening.findings import Finding, Topic, Verdict
 from quorate_office.checks.before_opening.runs import Probe, RunCache
-from quorate_proto.v1.election_pb2 import Election
+from quorate_office.votes.vote import Vote
 from quorate_web.desk.mail.mail_state import site_for
 from quorate_web.desk.request import DeskContext
 from quorate_web.desk.state import DeskSite
@@ -37,7 +37,7 @@ def portal_probe(desk: DeskSite) -> Probe:
     return Probe(url, partial(check_portal, url))
 
 
-async def portal_lack(ctx: DeskContext, subject: Election) -> PortalLack | None:
+async def portal_lack(ctx: DeskContext, subject: Vote) -> PortalLack | None:
     """Return what members who are invited to an election or a meeting would lack, if anything."""
 
     def test() -> Finding | None:

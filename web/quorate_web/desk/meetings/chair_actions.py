@@ -15,6 +15,7 @@ from quorate_office.elections.closing import Doubt
 from quorate_office.meetings import agenda, chairing, changes, rehearsal, votes
 from quorate_office.meetings.doubts import DoubtError
 from quorate_office.meetings.refusals import require
+from quorate_office.votes.lookup import look_up
 from quorate_web.desk.meetings import screen
 from quorate_web.desk.meetings.meeting_request import (
     MeetingPage,
@@ -181,7 +182,7 @@ async def publish(ctx: DeskContext) -> None:
     """Show a result that waits for the chair."""
     vote = ctx.form.value("vote")
     result = await ctx.desk.run(
-        lambda client: manage.publish(client, vote, action_id=ctx.action_id)
+        lambda client: manage.publish(client, look_up(client, vote), action_id=ctx.action_id)
     )
     require(result)
 

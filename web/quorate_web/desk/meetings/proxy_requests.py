@@ -10,7 +10,8 @@ from starlette.routing import Route
 
 from quorate_client import LocalError, Meeting
 from quorate_office.instructions.former_wordings import read_former_wordings
-from quorate_office.letters.mailing import Mailing, election_from_cluster
+from quorate_office.letters.describing import election_from_cluster
+from quorate_office.letters.mailing import Mailing
 from quorate_office.letters.render import blank_proxy_form
 from quorate_office.meetings import absence
 from quorate_office.meetings.codes import require_entry
@@ -23,6 +24,7 @@ from quorate_office.meetings.request_overview import (
     read_overview,
 )
 from quorate_office.roll.directory import Directory
+from quorate_office.votes.lookup import look_up
 from quorate_web.desk.documents import document_response
 from quorate_web.desk.fields import FieldError, FormError
 from quorate_web.desk.mail.portal_state import portal_for
@@ -141,7 +143,11 @@ async def sheets(ctx: DeskContext) -> Response:
 @meeting_action(LIST)
 async def blank_form(ctx: DeskContext) -> Response:
     """Show the form without a name, for printing."""
-    about, _ = await ctx.desk.run(lambda client: election_from_cluster(client, meeting_name(ctx)))
+    about, _ = await ctx.desk.run(
+        lambda client: election_from_cluster(
+            client, look_up(client, meeting_name(ctx), meetings=True)
+        )
+    )
     sender = ctx.desk.organisation
     portal = await asyncio.to_thread(portal_for, ctx.desk)
     zone = ZoneInfo(ctx.zone)

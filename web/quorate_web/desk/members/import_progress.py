@@ -10,13 +10,13 @@ from quorate_office import sharing
 from quorate_office.elections import practice
 from quorate_office.jobs.roll_import import ImportJob
 from quorate_office.roll.importing import Imported
-from quorate_office.sealed.election_files import unannounced_elections
-from quorate_proto.v1.election_pb2 import Election
+from quorate_office.votes.draft_files import unannounced_files
+from quorate_office.votes.lookup import running_votes
+from quorate_office.votes.vote import Vote
 from quorate_proto.v1.office_pb2 import Draft
 from quorate_web.desk.elections.home import list_elections
 from quorate_web.desk.mail.new_codes import problem_text
 from quorate_web.desk.members.import_state import MAX_SHOWN, officer_import, running_job
-from quorate_web.desk.paging import current_elections
 from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.i18n import Text, lazy
@@ -55,7 +55,7 @@ class ProgressPage(Page):
     drafts: Sequence[Draft] = ()
     setups: Sequence[tuple[str, str]] = ()
     """The file and the name of each sealed election that is not announced yet."""
-    earlier: Sequence[Election] = ()
+    earlier: Sequence[Vote] = ()
     """The elections that a new one can be copied from."""
     max_shown: int = MAX_SHOWN
 
@@ -94,7 +94,8 @@ def _watch_job(ctx: DeskContext) -> ImportJob | None:
 
 async def _result_page(ctx: DeskContext, job: ImportJob) -> ProgressPage:
     elections = await list_elections(ctx)
-    current = _without_practice(await current_elections(ctx))
+    current = _without_practice(await ctx.desk.run(running_votes))
+    files = unannounced_files(ctx.desk.folder, {election.name for election in elections})
     latecomers = job.outcome.latecomers if job.outcome else ()
     missed_by_all = {late.election.name for late in latecomers if len(late.logins) == job.new}
     return ProgressPage(
@@ -103,12 +104,12 @@ async def _result_page(ctx: DeskContext, job: ImportJob) -> ProgressPage:
         is_under_way=bool(current),
         can_invite=job.new > 0 and any(election.name not in missed_by_all for election in current),
         drafts=[draft async for draft in ctx.client.list_drafts()],
-        setups=unannounced_elections(ctx.desk.folder, {election.name for election in elections}),
+        setups=[(file, written.name) for file, written in files.items()],
         earlier=_without_practice(elections),
     )
 
 
-def _without_practice(elections: Sequence[Election]) -> list[Election]:
+def _without_practice(elections: Sequence[Vote]) -> list[Vote]:
     return [election for election in elections if not practice.is_practice(election.groups)]
 
 

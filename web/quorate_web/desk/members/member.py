@@ -15,7 +15,7 @@ from quorate_office.registrar.overview import MemberOverview, member_overview, n
 from quorate_office.roll import members
 from quorate_office.roll.directory import Member
 from quorate_office.roll.members import MemberError, RollRefused
-from quorate_proto.v1.election_pb2 import Election
+from quorate_office.votes.vote import Vote
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.mail.mail_state import uses_lasting_codes
 from quorate_web.desk.mail.new_codes import once, report_on_member
@@ -83,7 +83,7 @@ class RemovedPage(Page):
     template = "desk/members/removed.html"
 
     member: Member
-    kept_in: Sequence[Election]
+    kept_in: Sequence[Vote]
     """The elections in which the member's ballot still counts."""
 
 

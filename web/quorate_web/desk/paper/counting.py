@@ -9,11 +9,11 @@ from starlette.responses import Response
 
 from quorate_client import LocalError, NotDone, Unknown
 from quorate_common.messages import message_of
-from quorate_office.election_sets import find_whole
 from quorate_office.paper import Poll, counting, typed
 from quorate_office.paper.counting import Confirmation, Entry, Summary, UnconfirmedError
 from quorate_office.paper.overviews import CountOverview, read_count_overview
 from quorate_office.sharing import StoreConflictError
+from quorate_office.votes.lookup import look_up_or_none
 from quorate_proto.signing.encoding import to_json
 from quorate_record.offline_votes import Papers
 from quorate_web.desk.fields import FieldError, FormError
@@ -83,7 +83,8 @@ class BallotsPage(PollPage):
 @desk_page
 async def page(ctx: DeskContext) -> Response:
     """Show the forms for a paper and for totals, and what has been typed."""
-    if await ctx.desk.run(lambda client: find_whole(client, poll_name(ctx))):
+    vote = await ctx.desk.run(partial(look_up_or_none, name=poll_name(ctx)))
+    if vote is not None and vote.is_set:
         return await _show_ballots(ctx)
     return await _show_count(ctx)
 
@@ -296,6 +297,6 @@ async def finish(ctx: DeskContext) -> Response:
         return await _show_summary(ctx, [FieldError(field, describe_error(error))])
     if poll.election.meeting:
         return redirect("/meeting", name=poll.election.meeting)
-    if poll.election.part_of:
-        return redirect("/paper/count", name=poll.election.part_of)
+    if poll.vote.is_part:
+        return redirect("/paper/count", name=poll.vote.whole)
     return redirect("/election", name=poll.name)

@@ -2,12 +2,14 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import NamedTuple
 
 from starlette.responses import Response
 
 from quorate_client import AuditLog, AuditLogEntry
 from quorate_client.api.audit_log import log_to_json, sealed_names, with_election_names
+from quorate_office.votes.lookup import look_up_or_none
 from quorate_proto.signing.encoding import to_base64, to_json
 from quorate_record.action_types import describe_action
 from quorate_web.desk.paging import PAGE_SIZE, TablePage, paginate
@@ -64,10 +66,8 @@ async def log(ctx: DeskContext) -> Response:
 
 async def _with_parts(ctx: DeskContext, name: str) -> list[str]:
     """Return an election's name, and those of its parts if it is a set."""
-    election_set = await ctx.client.find_set(name)
-    if election_set is None or election_set.name != name:
-        return [name]
-    return [name, *(part.name for part in election_set.terms.parts)]
+    vote = await ctx.desk.run(partial(look_up_or_none, name=name))
+    return list(dict.fromkeys([name, *(vote.part_names if vote else ())]))
 
 
 def _about(

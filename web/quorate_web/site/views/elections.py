@@ -98,18 +98,16 @@ def _elections_page(ctx: RequestContext, listing: _Listing) -> ElectionsPage:
     excluded = list[ElectionRow]()
     for mine in listing.elections:
         if mine.excluded:
-            excluded.append(election_row(mine))
+            excluded.append(_listed_row(mine))
         elif mine.election.meeting not in meeting_names:  # A listed meeting shows its own votes.
-            rows.append(election_row(mine))
+            rows.append(_listed_row(mine))
     open_now = [row for row in rows if row.state == "OPEN"]
     coming = [row for row in rows if row.state == "ANNOUNCED"]
     over = [row for row in rows if row.state not in _NOT_OVER]
     over.sort(key=lambda row: row.ends, reverse=True)
     earlier_decisions = [row for row in over if row.is_decision][MAX_PAST_DECISIONS:]
     earlier_names = {row.name for row in earlier_decisions}
-    locked = [
-        election_row(mine) for mine in listing.needing_other_code if not mine.election.meeting
-    ]
+    locked = [_listed_row(mine) for mine in listing.needing_other_code if not mine.election.meeting]
     has_only_a_set = len(rows) == 1 and rows[0].ballots is not None and not listing.meetings
     return ElectionsPage(
         meetings=listing.meetings,
@@ -120,7 +118,7 @@ def _elections_page(ctx: RequestContext, listing: _Listing) -> ElectionsPage:
         excluded=excluded,
         needing_other_code=[row for row in locked if row.state in _NOT_OVER],
         is_signed_in=bool(ctx.signed_in) and not has_only_a_set,
-        advice={mine.election.name: advice_on_ballot(ctx, mine) for mine in listing.elections},
+        advice={_listed_name(mine): advice_on_ballot(ctx, mine) for mine in listing.elections},
     )
 
 
@@ -137,8 +135,8 @@ async def _list_for_all_logins(ctx: RequestContext, session: Session) -> _Listin
                 group = locked if needs_other_code(login, mine) else elections
                 listed = _as_one_election(mine)
                 # Of a set's parts, those in which the voter has an entry know all their ballots.
-                if listed.set_ballots or listed.election.name not in group:
-                    group[listed.election.name] = listed
+                if listed.set_ballots or _listed_name(listed) not in group:
+                    group[_listed_name(listed)] = listed
             for meeting in await ctx.site.meetings.of_member(ctx.client, login.token):
                 meetings[meeting.name] = meeting
         except Unauthenticated:  # A replaced code ends only its own login.
@@ -157,7 +155,7 @@ async def _list_for_all_logins(ctx: RequestContext, session: Session) -> _Listin
 
 
 def _as_one_election(mine: MyElection) -> MyElection:
-    """Return the whole set in the place of a part, and any other election as it is."""
+    """Return the least advanced of a member's ballots in a set, with their progress in all."""
     if not mine.election.part_of:
         return mine
     whole = MyElection()
@@ -167,9 +165,17 @@ def _as_one_election(mine: MyElection) -> MyElection:
         whole.voted = my_ballots.are_all_cast
         has_mark = any(ballot.on_paper for ballot in my_ballots.ballots)
         whole.on_paper = has_mark and not my_ballots.left
-    whole.election.name = mine.election.part_of
-    whole.election.title = mine.set_title
     return whole
+
+
+def _listed_name(mine: MyElection) -> str:
+    return mine.election.part_of or mine.election.name
+
+
+def _listed_row(mine: MyElection) -> ElectionRow:
+    """Return an election's row. That of a part stands for its set."""
+    row = election_row(mine)
+    return row._replace(name=_listed_name(mine), title=mine.set_title or row.title)
 
 
 async def next_ballot(ctx: RequestContext, previous: str) -> NextBallot | None:
@@ -184,7 +190,7 @@ async def next_ballot(ctx: RequestContext, previous: str) -> NextBallot | None:
     except (QuorateError, TimeoutError):
         return None
     for mine in sorted(listing.elections, key=lambda mine: mine.election.end_time.seconds):
-        row = election_row(mine)
+        row = _listed_row(mine)
         is_previous = previous in {row.name, to_base64(mine.election.sealed)}
         may_vote = row.state == "OPEN" and not (row.voted or row.on_paper or mine.excluded)
         if row.ballots:

@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Sequence
+from contextlib import nullcontext
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 
@@ -20,14 +21,15 @@ from quorate_client.election_sets import leading_part
 from quorate_client.validation import from_microseconds
 from quorate_counting.publishing.certificate import AnnulledPart, Certificate, certificate
 from quorate_counting.publishing.code_count import NO_DESK, describe_code_count
-from quorate_counting.publishing.export import write_csv, write_json, write_page
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sections import Section, sections
 from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.publishing import describe_sealed, read_publication
 from quorate_office.results.fetching import FormatEnd, certificate_times
-from quorate_office.results.parts import certificate_of_set, describe_parts, removed_names
+from quorate_office.results.files import MEDIA_TYPES, write_result
+from quorate_office.results.parts import describe_parts, join_certificates
 from quorate_office.results.rounds import add_rounds, published_runoffs
+from quorate_office.votes.vote import Vote
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.record_pb2 import GetSealedElectionResponse
@@ -35,19 +37,12 @@ from quorate_record.election_sets import Part
 from quorate_web.server.i18n import End, Text, lazy
 from quorate_web.server.messages import HELD, MessageTexts, annulled, awaits_paper, no_result_yet
 from quorate_web.server.page import Page
-from quorate_web.server.reader import current_reader, read_token_for
+from quorate_web.server.reader import current_reader, held_tokens, read_token_for
 from quorate_web.server.remarks import remarks_for
 from quorate_web.server.removals import find_removal
 from quorate_web.server.request import RequestContext, page, redirect
 from quorate_web.server.settings import Settings
 from quorate_web.site.views.sealed_api import has_members_copy
-
-_FILES = {
-    "csv": (write_csv, "text/csv"),
-    "html": (write_page, "text/html"),
-    "json": (write_json, "application/json"),
-}
-"""For each suffix of `/result.SUFFIX`, the function that writes the file, and its media type."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -192,15 +187,19 @@ async def _find_set(ctx: RequestContext, name: str, results: Results) -> Electio
     if results.outcome != GetResultsOutcome.ELECTION_NOT_FOUND:
         return None
     election_set = await ctx.client.find_set(name)
+    # The tokens of its parts may have pushed the set's own out of the cookie. Any of them serves.
+    for token in held_tokens():
+        if election_set is None:
+            with reading_with(token):
+                election_set = await ctx.client.find_set(name)
     return election_set if election_set and election_set.parts else None
 
 
 async def _list_parts(ctx: RequestContext, election_set: ElectionSet) -> list[str | AnnulledPart]:
+    vote = Vote.of_set(election_set)
     with reading_with(next(iter(election_set.read_tokens.values()), b"")):  # any part's serves
-        removals = {
-            name: await find_removal(ctx.client, name) for name in removed_names(election_set)
-        }
-    return describe_parts(election_set, removals)
+        removals = {name: await find_removal(ctx.client, name) for name in vote.removed_parts}
+    return describe_parts(vote, removals)
 
 
 async def _show_set(ctx: RequestContext, election_set: ElectionSet) -> Response:
@@ -269,7 +268,7 @@ async def site_certificate(ctx: RequestContext) -> Response:
                 return await _show_pending(ctx, listed, results)
             parts.append(await _certify(ctx, listed, results))
     gettext = ctx.site.renderer.localizers[ctx.language].catalogue.gettext
-    content = certificate_of_set(election_set, parts, gettext)
+    content = join_certificates(Vote.of_set(election_set), parts, gettext)
     return ctx.render_page(CertificatePage(certificate=content, name=name))
 
 
@@ -293,16 +292,24 @@ async def result_file(ctx: RequestContext) -> Response:
     """Hand a result out as a file: the same bytes as from `quorate election result`."""
     name = ctx.query("name")
     suffix = ctx.request.path_params["form"]
-    results = await ctx.client.get_results(name)
-    if results.outcome != GetResultsOutcome.AVAILABLE or suffix not in _FILES:
+    election_set = await _find_set(ctx, name, await ctx.client.get_results(name))
+    names = [part.name for part in election_set.standing] if election_set else [name]
+    publications = list[Publication]()
+    for part in names:
+        with reading_with(election_set.read_token(part)) if election_set else nullcontext():
+            results = await ctx.client.get_results(part)
+            if results.outcome != GetResultsOutcome.AVAILABLE:
+                return redirect("/result", name=name)
+            published = await _read_published(ctx, part, results, SOURCE_LANGUAGE)
+            if suffix == "html":
+                published = await _with_rounds(ctx, published)
+        publications.append(replace(published.publication, result_page=""))  # a file has no links
+    if not publications or suffix not in MEDIA_TYPES:
         return redirect("/result", name=name)
-    write, media_type = _FILES[suffix]
-    published = await _read_published(ctx, name, results, SOURCE_LANGUAGE)
-    if suffix == "html":  # a saved page has no address for links
-        published = await _with_rounds(ctx, published)
-        published = replace(published, publication=replace(published.publication, result_page=""))
+    whole = Vote.of_set(election_set) if election_set else None
+    content = write_result(publications, suffix, whole)
     headers = {"Content-Disposition": f'attachment; filename="result.{suffix}"'}
-    return Response(write(published.publication), media_type=media_type, headers=headers)
+    return Response(content, media_type=MEDIA_TYPES[suffix], headers=headers)
 
 
 async def _show_pending(ctx: RequestContext, name: str, results: Results) -> Response:

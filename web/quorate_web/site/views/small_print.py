@@ -1,8 +1,9 @@
 """The small print that invitations link to: an election's risks and rules, for its voters."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
+from itertools import islice
 
 from starlette.responses import Response
 
@@ -31,8 +32,8 @@ class SmallPrintPage(Page):
     paragraphs: Sequence[Paragraph]
     is_unknown: bool
     """Whether the address names an election that the visitor cannot read."""
-    elections: Sequence[Election]
-    """The current elections, to choose from. Empty if the page is about one."""
+    titles: Mapping[str, str]
+    """The current elections by name, to choose from. Empty if the page is about one."""
 
 
 @page
@@ -54,10 +55,10 @@ async def small_print_page(ctx: RequestContext) -> Response:
                 subject = await _read_subject(ctx, election.name)
     if subject is None:
         title = ""
-        current = _one_for_each_set(election for election in listed if election.state in _CURRENT)
+        current = _titles_by_name(election for election in listed if election.state in _CURRENT)
     else:
         title = subject.title or subject.name
-        current = []
+        current = {}
     is_unknown = subject is None and bool(name or fingerprint)
     wording = Wording(ctx.language, ctx.site.settings.shares_word)
     content = SmallPrintPage(
@@ -65,17 +66,17 @@ async def small_print_page(ctx: RequestContext) -> Response:
         title=title,
         paragraphs=list(small_print(wording, subject)),
         is_unknown=is_unknown,
-        elections=current[:MAX_LISTED],
+        titles=dict(islice(current.items(), MAX_LISTED)),
     )
     return ctx.render_page(content, 404 if is_unknown else 200)
 
 
-def _one_for_each_set(elections: Iterable[Election]) -> list[Election]:
-    by_name = dict[str, Election]()
-    for election in elections:
-        listed = Election(name=election.part_of) if election.part_of else election
-        by_name.setdefault(listed.name, listed)
-    return list(by_name.values())
+def _titles_by_name(elections: Iterable[Election]) -> dict[str, str]:
+    """Return the elections' titles. A set stands for its parts, whose list lacks its title."""
+    return {
+        election.part_of or election.name: election.part_of or election.title
+        for election in elections
+    }
 
 
 def _has_fingerprint(election: Election, fingerprint: str) -> bool:
