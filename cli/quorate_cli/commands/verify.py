@@ -23,7 +23,7 @@ from quorate_cli.output import console
 from quorate_cli.output.console import command_line
 from quorate_cli.output.outcomes import IF_NOT_YOU, Deleted, Rejected
 from quorate_cli.output.progress import download_progress
-from quorate_client import LocalError, NotFound
+from quorate_client import Client, LocalError, NotFound
 from quorate_client.files.output import write_output
 from quorate_client.sealed.files import is_sealed_ballot, read_record, read_sealed_ballot
 from quorate_client.sync import download_record
@@ -32,6 +32,7 @@ from quorate_record.audit.audit import audit
 from quorate_record.audit.reader import Record
 from quorate_record.audit.report import Report, wrapped
 from quorate_record.formats import archive
+from quorate_record.formats.charter import Charter, is_signed_by_chair
 from quorate_record.formats.definition import format_fingerprint, parse_fingerprint
 from quorate_record.formats.part_list import PartList
 from quorate_record.voters.ballot_file import BallotFile
@@ -208,8 +209,8 @@ def find_parts(
     """
     with settings.query_client() as client:
         found = client.find_set(name)
-    if found is None or not found.terms.is_sealed:
-        return {name: fingerprint}, None
+        if found is None or not found.terms.is_sealed:
+            return {name: fingerprint and _in_place_of_meetings(client, name, fingerprint)}, None
     parts = found.terms.part_list
     announced = {part.name for part in found.parts}
     fingerprints: dict[str, str | None] = {
@@ -224,6 +225,17 @@ def find_parts(
     if name == found.name:
         raise LocalError(f"{name} has another fingerprint; check what you typed")
     return {name: fingerprint}, parts
+
+
+def _in_place_of_meetings(client: Client, name: str, fingerprint: str) -> str:
+    """Return a vote's fingerprint for that of its meeting, and any other as it is."""
+    with suppress(NotFound):
+        definition = client.get_sealed_election(name).definition
+        charter = Charter.of(definition)
+        is_named = charter is not None and charter.hash.startswith(parse_fingerprint(fingerprint))
+        if is_named and is_signed_by_chair(definition):
+            return format_fingerprint(definition.e)
+    return fingerprint
 
 
 def own_fingerprint(settings: Settings, name: str, fingerprint: str | None) -> str | None:
