@@ -93,6 +93,11 @@ def _describe_counts(
     if corrections.rekeyed:
         singular = gettext("1 code was replaced before it had been used to vote.")
         plural = gettext("{} codes were replaced before they had been used to vote.")
+        if corrections.may_be_blocked:  # the nodes cannot tell the two apart
+            plural = gettext(
+                "Unused codes that were replaced, or blocked because their member changed groups: "
+                "{}."
+            )
         yield (singular if corrections.rekeyed == 1 else plural).format(corrections.rekeyed)
     if corrections.disputed.voters:
         yield from _describe_disputes(corrections, gettext)

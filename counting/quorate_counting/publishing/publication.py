@@ -39,6 +39,7 @@ class Corrections:
     Attributes:
         added: the members who were added to the electorate.
         rekeyed: the codes that were replaced.
+        may_be_blocked: `rekeyed` also counts the codes that members lost by changing groups.
         disputed: the ballots and paper marks that their members disown. The ballots still count.
         disputed_marks: how many of those are marks; None if that is no longer known.
         notices: each text on the ballot, with its time.
@@ -57,6 +58,7 @@ class Corrections:
     closed_early: bool = False
     restored_to_us: int = 0
     remarks: tuple[Remark, ...] = ()
+    may_be_blocked: bool = False
 
     def __bool__(self) -> bool:
         return self != Corrections()

@@ -130,6 +130,7 @@ def _read_corrections(election: Election) -> Corrections:
     return Corrections(
         added=corrections.added,
         rekeyed=corrections.rekeyed,
+        may_be_blocked=bool(election.part_of),
         disputed=Headcount(corrections.disputed, corrections.disputed_weight),
         disputed_marks=corrections.disputed_marks if knows_marks else None,
         notices=tuple(
