@@ -12,6 +12,7 @@ from quorate_office.mail.planning import failed_addresses, stalled_addresses
 from quorate_office.mail.queue import Batch, Delivery, Listing, MailQueue, Search, State
 from quorate_office.roll.codes_file import Letter
 from quorate_office.votes.vote import Vote
+from quorate_proto.v1.election_pb2 import Election
 
 
 class Tracking:
@@ -19,11 +20,13 @@ class Tracking:
 
     _folder: Path
 
-    def batches(self, election: Vote | str | None = None) -> list[Batch]:
+    def batches(self, election: Vote | Election | str | None = None) -> list[Batch]:
         """Return the batches of one election or of all, oldest first.
 
         Given a whole election, it leaves out those of an earlier one with the same name.
         """
+        if isinstance(election, Election):
+            election = Vote.of_election(election)
         name = election.name if isinstance(election, Vote) else election
         with MailQueue.open(self._folder, create=False) as queue:
             is_abandoned = self._is_abandoned(queue, name)
