@@ -117,7 +117,7 @@ def test_mail_follows_changes_to_the_electorate(officer, client, server, codes):
 
     def replace_a_waiting_code(progress):
         if progress.sent == 1:
-            replace_code(client, open_codes(CODES), "board", "Ben", replaces=1)
+            replace_code(client, open_codes(CODES), look_up(client, "board"), "Ben", replaces=1)
 
     Mailer(Path()).send(client, Request("board"), progress=replace_a_waiting_code)
     assert server.recipients == [f"{name}@example.org" for name in ("ada", "ben", "cyn", "dan")]
@@ -126,7 +126,7 @@ def test_mail_follows_changes_to_the_electorate(officer, client, server, codes):
     assert electorate.voted() == {"Ben", "Dan"}
     check_summaries(client)
     electorate.admit(["Fay"])
-    replace_code(client, open_codes(CODES), "board", "Cyn")
+    replace_code(client, open_codes(CODES), look_up(client, "board"), "Cyn")
     check_summaries(client)
     assert newly_mailed(server, officer, "invite", "board") == ["cyn", "fay"]
     assert newly_mailed(server, officer, "remind", "board") == ["ada", "cyn", "fay"]
@@ -225,7 +225,7 @@ def test_an_address_book_notices_changes_after_its_listing(officer, client):
     election, _ = election_from_cluster(client, look_up(client, "board", meetings=True))
     book = entries.address_book(client, open_codes(CODES), election)
     [ada, *_] = book.letters()
-    replace_code(client, open_codes(CODES), "board", "Ada")
+    replace_code(client, open_codes(CODES), look_up(client, "board"), "Ada")
     assert book.letters(["Ada"])[0].code != ada.code
     book.letters()
     codes = open_codes(CODES)
@@ -288,12 +288,12 @@ def check_corrections(officer, client, server):
     assert news in last_text(server, "Ben")
     assert "your ballot stands. You cannot vote again." in last_text(server, "Ben")
 
-    post_notice(client, "board", "Second.")
+    post_notice(client, look_up(client, "board"), "Second.")
     stop, request = Event(), Request("board", Kind.CORRECTION)
     with Store(Path()) as store:
         run = Runs(store).add("board", Kind.CORRECTION)
     Mailer(Path()).send(client, request, stop=stop, progress=lambda _: stop.set(), run=run)
-    post_notice(client, "board", "Third.")
+    post_notice(client, look_up(client, "board"), "Third.")
     Mailer(Path()).send(client, request, run=run)  # as a restarted desk does
     assert newly_mailed(server, officer, "correction", "board") == []
     assert all("Third." in last_text(server, each) for each in ("Ada", "Ben", "Fay"))

@@ -290,7 +290,7 @@ def test_the_officer_hears_of_the_deadline_before_and_after(client, officer, ser
 def test_a_restore_to_before_the_first_mark_asks_for_the_comparison(client, officer, monkeypatch):
     club.announce(client, "early")
     client.close_election("early")
-    for module in ("paper.poll", "paper_tellers"):
+    for module in ("paper.poll", "results.tellers"):
         monkeypatch.setattr(f"quorate_office.{module}.cluster_id", lambda _: "restored")
     assert "--compared" in officer.type("paper", "finish", "early", "--yes", exit_code=3)
     officer.type("paper", "finish", "early", "--yes", "--compared")

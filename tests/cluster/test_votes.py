@@ -9,7 +9,10 @@ from unittest.mock import patch
 import pytest
 
 from quorate_client import AsyncClient, Client
+from quorate_counting.publishing.publication import Corrections
 from quorate_office.elections import corrections, manage
+from quorate_office.paper.poll import Poll
+from quorate_office.results.tellers import subject_of
 from quorate_office.roll import members
 from quorate_office.votes.lookup import look_up, running_votes
 from quorate_office.votes.vote import VoteKind
@@ -148,3 +151,42 @@ def test_certificate_does_not_call_a_blocked_ballot_a_second_replaced_code(
     certificate = officer.type("election", "certificate", name)
     assert "2 codes were replaced" not in certificate
     assert "or blocked because their member changed groups: 2." in certificate
+
+
+def test_closing_a_set_gives_the_nodes_warnings_of_each_part(union, officer, name):
+    _, north, _ = union.announce(name, HELD, f'{USUAL}\npaper = "7d"')
+    union.vote(north, "Bo")
+    officer.type("paper", "mark", name, "Cal")
+    warnings = union.client.get_election(north, as_officer=True).warnings
+    assert warnings
+    with officer_at_desk(union.folder) as at_desk:
+        assert "online" in at_desk.open(f"/election?name={name}").partition("Please check")[2]
+    assert f"{north}: {warnings[0]}" in officer.type("election", "close", name, "--yes")
+
+
+def test_return_slips_of_a_set_outlast_its_first_part(union, name):
+    common, *_ = union.announce(name, PLAIN, f'{USUAL}\npaper = "7d"')
+    printed = Poll.whole(union.client, union.codes, name).subject
+    assert printed == subject_of(union.client.find_set(name).as_election())  # as 0.7 printed them
+    manage.annul(union.client, union.folder, look_up(union.client, common), "A name was missing")
+    assert Poll.whole(union.client, union.codes, name).subject == printed
+
+
+def test_finished_set_is_published_again_and_its_log_has_every_part(union, officer, name):
+    parts = union.announce(name)
+    officer.type("election", "close", name, "--yes")
+    eventually(lambda: look_up(union.client, name).state.name == "PUBLISHED", "it is counted")
+    assert "published" in officer.type("election", "publish", name)
+    log = officer.type("log", "--election", name)
+    assert [part for part in parts if part not in log] == []
+
+
+def test_part_without_corrections_exports_none():
+    assert not Corrections(may_be_blocked=True)
+
+
+def test_page_of_a_secret_set_is_signed_for_all_parts_at_once(union, officer, name):
+    union.announce(name, HELD)
+    command = ("election", "page", name, "--hash", "ab" * 32)
+    assert "signed: " in officer.type(*command)
+    assert "unchanged: " in officer.type(*command)

@@ -11,6 +11,7 @@ from quorate_cli.output import console
 from quorate_cli.output.times import format_minute
 from quorate_client import AuditLog, AuditLogEntry, Client, QuorateError
 from quorate_client.api.audit_log import log_to_json, sealed_names, with_election_names
+from quorate_office.votes.lookup import names_in_log
 from quorate_proto.signing.encoding import to_base64
 from quorate_record.action_types import describe_action
 
@@ -65,9 +66,10 @@ def log(
     """
     with settings.client() as client:
         audit_log = _read_log(client, former or ())
+        names = set[str]() if election is None else names_in_log(client, election)
     actions = list(audit_log.actions)
     if election is not None:
-        actions = [action for action in actions if action.object.get("name") == election]
+        actions = [action for action in actions if action.object.get("name") in names]
     if last:
         actions = actions[-last:]
     if settings.json:

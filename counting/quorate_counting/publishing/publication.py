@@ -58,7 +58,7 @@ class Corrections:
     closed_early: bool = False
     restored_to_us: int = 0
     remarks: tuple[Remark, ...] = ()
-    may_be_blocked: bool = False
+    may_be_blocked: bool = field(default=False, compare=False)
 
     def __bool__(self) -> bool:
         return self != Corrections()

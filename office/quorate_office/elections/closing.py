@@ -18,6 +18,7 @@ from quorate_client import (
     VoteState,
 )
 from quorate_common.messages import Message
+from quorate_office.votes.lookup import read_details
 from quorate_office.votes.steps import about_part
 from quorate_office.votes.vote import Vote
 from quorate_proto.v1.election_pb2 import Election
@@ -52,7 +53,8 @@ def doubt_about_closing(client: Client, vote: Vote) -> Doubt | None:
     if objection := objection_to_closing(client, vote):
         return Doubt([objection], is_objection=True)
     warnings = list[Message]()
-    for part in vote.running:
+    for running in vote.running:
+        part = read_details(client, vote, running).election
         own = closing_warnings(part) or _too_few_ballots(client, part)
         for warning in own + _missing_ballots(client, part):
             warnings.append(warning if part.name == vote.name else about_part(part.name, warning))

@@ -107,6 +107,8 @@ def publish(client: Client, vote: Vote, *, action_id: bytes | None = None) -> Ac
     """
     require_announced(vote)
     waiting = [part for part in vote.standing if part.state != ElectionState.PUBLISHED]
+    if vote.is_set and not waiting:  # a repeat must not fail on a part that published itself
+        return ActionResult(ActionOutcome.DONE)
     return for_each_part(vote, waiting, partial(_publish, client), action_id)
 
 
@@ -121,14 +123,16 @@ def _publish(client: Client, election: Election, action_id: bytes | None) -> Act
     return client.submit_action_once(*actions.publication(sealed))
 
 
-def approve_page(client: Client, vote: Vote, page_hash: bytes) -> ActionResult:
-    """Sign the voting page's hash for a sealed election, unless it is signed. Raises NotFound."""
-
-    def approve(part: Election, _action_id: bytes | None) -> ActionResult:
-        result = actions.approve_page(client, require_sealed(client, part).definition, page_hash)
-        return ActionResult(ActionOutcome.DONE) if result is None else result
-
-    return for_each_part(vote, vote.standing, approve)
+def approve_page(client: Client, vote: Vote, page_hash: bytes) -> ActionResult | None:
+    """Sign the voting page's hash for a secret ballot. Return None if every part has it already."""
+    result = None
+    for part in vote.standing:
+        signed = actions.approve_page(client, require_sealed(client, part).definition, page_hash)
+        if signed is not None:
+            result = signed
+            if result.outcome != ActionOutcome.DONE:
+                break
+    return result
 
 
 def check_reason(reason: str) -> None:

@@ -115,7 +115,9 @@ def affected_by(client: Client, restores: Sequence[Restore]) -> list[Vote]:
         for election in client.list_elections(past_decisions=False)
         if election.held or (election.restore in restores and not election.meeting)
     ]
-    return sorted(as_votes(client, elections), key=lambda vote: (not vote.held, vote.ends_us))
+    return sorted(
+        as_votes(client, elections), key=lambda vote: (not vote.held, vote.leading.end_time.seconds)
+    )
 
 
 def reopen(

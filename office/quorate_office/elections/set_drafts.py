@@ -267,7 +267,7 @@ def copy_vote(client: Client, folder: Path, vote: Vote) -> WrittenElection:
     """Return an announced vote as an unnamed draft, with its annulled parts too."""
     require_announced(vote)
     stored = read_definitions(folder, vote.election_set) if vote.election_set else None
-    if stored is not None and not vote.is_sealed:
+    if stored is not None and vote.is_set and not vote.is_sealed:
         # The cluster has dropped any part that was annulled before its first ballot.
         definitions = [Definition.from_json(from_json(part)) for part in stored.parts]
     else:

@@ -349,6 +349,7 @@ def read_status(client: Client, vote: Vote, result_page: str = "") -> Status:
 
 def _read_part(client: Client, vote: Vote, part: Election, result_page: str) -> PartStatus:
     details = read_details(client, vote, part)
+    part = details.election
     sealed = read_sealed(client, part)
     state = ElectionState(part.state).name
     publication = None

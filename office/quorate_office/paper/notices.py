@@ -122,7 +122,7 @@ def _member_mails(poll: Poll, marks: Sequence[PaperMark]) -> dict[int, Single]:
         meeting = poll.client.get_meeting(poll.election.meeting)
         members -= marking.marked_earlier(poll, meeting.votes)
     people = {person.member: person for person in marking.by_members(poll, members)}
-    marked_parts = {} if is_meeting else _marked_parts(poll, people.values())
+    marked_parts = _marked_parts(poll, people.values()) if poll.vote.election_set else {}
     holders = marking.proxy_holders(poll)
     exposed_weights = dict[str, list[int]]()
 

@@ -28,7 +28,7 @@ from quorate_office.mail.participation import marked_for_paper
 from quorate_office.organisation.settings import Organisation
 from quorate_office.printing.templates import grade_names
 from quorate_office.refusal import Refused
-from quorate_office.results.tellers import cluster_id, register_paper, subject_of
+from quorate_office.results.tellers import cluster_id, register_paper, subject_of, subject_of_set
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.electorates.secret import require_secret
 from quorate_office.roll.roll_copy import in_pages
@@ -87,8 +87,8 @@ class Poll:
             if unopened is None:
                 raise
             vote = unopened
-        if whole:
-            vote = vote.with_siblings
+        if whole and vote.is_part:
+            vote = look_up(client, vote.whole, as_officer=True)
         require_announced(vote)
         polls = [cls._of_part(client, codes, vote, part) for part in vote.standing]
         if not vote.is_set:
@@ -98,8 +98,9 @@ class Poll:
         return replace((weighted or polls)[0], vote=vote, parts=polls, marked=marked)
 
     @classmethod
-    def _of_part(cls, client: Client, codes: CodeList, vote: Vote, election: Election) -> Self:
-        details = read_details(client, vote, election)
+    def _of_part(cls, client: Client, codes: CodeList, vote: Vote, part: Election) -> Self:
+        details = read_details(client, vote, part)
+        election = details.election
         name = election.name
         if not (election.HasField("paper") or details.definition.paper_s):
             problem = f"{name} takes no paper ballots; they must be allowed before voting opens"
@@ -109,13 +110,13 @@ class Poll:
         if sealed and election.meeting:  # its sealed definition has only its name for a title
             item = client.get_meeting(election.meeting).vote(name)
             title = item.draft.title if item else title
-        part = replace(
+        alone = replace(
             Vote.of_election(election), title=title, details=details, election_set=vote.election_set
         )
         return cls(
             client,
             codes,
-            part,
+            alone,
             details.definition,
             sealed.definition if sealed else None,
             marked=election.paper.marks,
@@ -153,6 +154,8 @@ class Poll:
     @property
     def subject(self) -> bytes:
         """The poll's key in the store."""
+        if self.parts:  # its return slips stay valid, whichever of its parts are annulled
+            return subject_of_set(self.vote)
         return subject_of(self.election)
 
     @property

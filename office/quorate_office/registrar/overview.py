@@ -20,7 +20,7 @@ from quorate_office.roll.shares.reading import Scale
 from quorate_office.roll.shares.units import settled_unit, weight_unit
 from quorate_office.roll.voter_counts import list_scale
 from quorate_office.sealed.freezes import planned_ends
-from quorate_office.votes.lookup import as_votes
+from quorate_office.votes.lookup import under_way
 from quorate_office.votes.vote import RUNNING, Vote
 from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.roll_pb2 import Voter
@@ -54,7 +54,7 @@ class MemberDetails:
     scale: Scale | None
     """The scale of all weights, if this member's is more than one plain vote."""
     elections: Sequence[Vote]
-    """The elections of their group in which they can vote."""
+    """The elections and meetings of their group in which they can vote."""
     latecomers: Sequence[Latecomers]
     """The elections of their group that fixed their voters without them."""
     kept_after_removal: Sequence[Vote]
@@ -96,14 +96,8 @@ def member_overview(client: Client, codes: CodeList, folder: Path, login: str) -
 
     latecomers = find_latecomers(client, [login])
     missed = {late.election.name for late in latecomers}
-    of_their_group = [
-        election
-        for election in all_elections
-        if election.state in RUNNING and member.group in election.groups
-    ]
-    elections = [
-        election for election in as_votes(client, of_their_group) if election.name not in missed
-    ]
+    of_their_group = [vote for vote in under_way(client) if member.group in vote.groups]
+    elections = [vote for vote in of_their_group if vote.name not in missed]
     details = MemberDetails(
         member=member,
         account=account_of(codes, login),

@@ -11,6 +11,7 @@ from quorate_client import Client
 from quorate_office.roll.credentials import CodeList
 from quorate_office.store.database import Store
 from quorate_office.store.locks import retrying
+from quorate_office.votes.vote import Vote
 from quorate_proto.v1.election_pb2 import Election
 
 _SUBJECT_BYTES = 16
@@ -22,6 +23,11 @@ def subject_of(election: Election) -> bytes:
     """Return an election's key in the store. An earlier election of that name has another."""
     identity = election.electorate + (election.sealed or election.definition_hash)
     return sha256(identity + election.name.encode()).digest()[:_SUBJECT_BYTES]
+
+
+def subject_of_set(whole: Vote) -> bytes:
+    """Like `subject_of`, for a set."""
+    return sha256(whole.identity + whole.name.encode()).digest()[:_SUBJECT_BYTES]
 
 
 def cluster_id(client: Client) -> str:

@@ -78,16 +78,17 @@ def second_ballots(client: Client, vote: Vote, login: str) -> list[Vote]:
     return [
         kept
         for kept in kept_ballots(client, login)
-        if kept.whole != vote.whole or _is_known_to_be_cast(client, kept.leading, login)
+        if kept.whole != vote.whole or _may_be_cast(client, kept.leading, login)
     ]
 
 
-def _is_known_to_be_cast(client: Client, election: Election, login: str) -> bool:
+def _may_be_cast(client: Client, election: Election, login: str) -> bool:
     [entry] = client.list_entries(election.electorate, names=[login])
     if election.HasField("paper") and client.is_marked_for_paper(election.name, entry.number):
         return True
     numbers = [client.get_voter(login).number]
-    return login in (client.who_has_voted(election.name, numbers=numbers) or ())
+    voted = client.who_has_voted(election.name, numbers=numbers)
+    return voted is None or login in voted  # None: officers may not know
 
 
 def _has_ballot(

@@ -19,6 +19,7 @@ from collections.abc import Generator
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
+from functools import lru_cache
 from pathlib import Path
 from typing import NamedTuple, Self
 
@@ -174,7 +175,11 @@ class ElectionKey:
             return True
         if self.has_passphrase_for(file.trustee.signing_key):
             return False
-        return not self.is_passphrase_lost and file.has_passphrase()
+        if self.is_passphrase_lost:
+            return False
+        if backup is not None:
+            return file.has_passphrase()
+        return _has_passphrase(self.path, self.path.stat().st_mtime_ns)
 
     @property
     def _maker_file(self) -> Path:
@@ -349,6 +354,12 @@ def check_passphrase(passphrase: str) -> None:
             code="passphrase-short",
             least=MIN_PASSPHRASE_LETTERS,
         )
+
+
+@lru_cache(maxsize=64)
+def _has_passphrase(path: Path, _modified_ns: int) -> bool:
+    """Test a key's file once, since that is slow, and an election's page refreshes itself."""
+    return read_backup(read_file(path, limit=MAX_BYTES)).has_passphrase()
 
 
 def read_backup(content: bytes) -> KeyFile:

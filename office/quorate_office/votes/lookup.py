@@ -7,7 +7,6 @@ from pathlib import Path
 
 from quorate_client import Client, ElectionDetails, MeetingState, NotFound, SealedElection
 from quorate_counting.definition import Definition
-from quorate_office.votes.draft_files import unannounced_files
 from quorate_office.votes.vote import RUNNING, Vote
 from quorate_proto.signing.encoding import from_json
 from quorate_proto.v1.election_pb2 import Election
@@ -39,7 +38,7 @@ def look_up(  # noqa: PLR0913 - the kinds that a caller can serve
         details = client.get_election_details(name, as_officer=as_officer)
     except NotFound:
         if election_set := client.find_set(name, as_officer=as_officer):
-            return Vote.of_set(election_set)
+            return replace(Vote.of_set(election_set), as_officer=as_officer)
         if meetings and (meeting := _find_meeting(client, name)):
             return meeting
         if drafts_in is not None and (draft := _find_draft(client, drafts_in, name)):
@@ -48,7 +47,8 @@ def look_up(  # noqa: PLR0913 - the kinds that a caller can serve
             return Vote.of_removal(removal)
         raise
     election_set = client.find_set(name) if details.election.part_of else None
-    return replace(Vote.of_election(details.election), details=details, election_set=election_set)
+    vote = Vote.of_election(details.election)
+    return replace(vote, as_officer=as_officer, details=details, election_set=election_set)
 
 
 def look_up_or_none(client: Client, name: str, *, meetings: bool = False) -> Vote | None:
@@ -69,6 +69,10 @@ def _find_draft(client: Client, folder: Path, name: str) -> Vote | None:
     with suppress(NotFound):
         definition = Definition.from_json(from_json(client.get_draft(name).definition))
         return Vote.of_draft(name, definition)
+    from quorate_office.votes.draft_files import (  # noqa: PLC0415 - voters' commands need no TOML
+        unannounced_files,
+    )
+
     for file, written in unannounced_files(folder, announced=()).items():
         if written.name == name:
             return Vote.of_draft(name, written.definition, folder / file)
@@ -76,8 +80,11 @@ def _find_draft(client: Client, folder: Path, name: str) -> Vote | None:
 
 
 def read_details(client: Client, vote: Vote, part: Election) -> ElectionDetails:
-    """Return a part with its definition. The lookup has read that of a vote's only part."""
-    return vote.details or replace(client.get_election_details(part.name), election=part)
+    """Return a part with its definition and the nodes' warnings, which a set's parts lack.
+
+    The lookup has read both for a vote's only part.
+    """
+    return vote.details or client.get_election_details(part.name, as_officer=vote.as_officer)
 
 
 def read_sealed(client: Client, part: Election) -> SealedElection | None:
@@ -127,3 +134,9 @@ def interrupted_sets(
 def announced_names(elections: Iterable[Election]) -> set[str]:
     """Return the names of these elections and of their sets."""
     return {name for election in elections for name in (election.name, election.part_of) if name}
+
+
+def names_in_log(client: Client, name: str) -> set[str]:
+    """Return the names under which the audit log has a vote's actions: its own, and its parts'."""
+    vote = look_up_or_none(client, name)
+    return {name, *(vote.part_names if vote else ())}

@@ -61,6 +61,7 @@ class Vote:
         ends_us: the end of voting, or the time of its removal. 0 for a meeting.
         parts: in the order of a member's ballots. A draft, a meeting and a removed vote have none.
         election_set: the set that it is, or is a part of.
+        as_officer: it was read with what only officers see.
         details: the only part with its definition, if the lookup has read that.
         draft: a draft's definition.
         file: a draft's file. None if the draft is in the cluster.
@@ -79,6 +80,7 @@ class Vote:
     annulled_because: str = ""
     parts: Sequence[Election] = ()
     election_set: ElectionSet | None = None
+    as_officer: bool = False
     details: ElectionDetails | None = None
     draft: Definition | None = None
     file: Path | None = None

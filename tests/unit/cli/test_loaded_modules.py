@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from quorate_office.folder.cluster_choice import KEY_FILE
+from quorate_proto.v1.election_pb2 import Election
 from support.processes.terminal import AS_ALICE, Terminal
 
 pytestmark = pytest.mark.long
@@ -40,6 +41,7 @@ def test_a_command_in_a_shared_folder_loads_few_modules(
     terminal: Terminal, words: tuple[str, ...], most_of_ours: int
 ) -> None:
     Path(KEY_FILE).touch()
+    terminal.cluster.state.elections["lunch"] = Election(name="lunch", choices=["soup"])
     command = [sys.executable, "-c", PROGRAM, *words, *terminal.cluster.flags]
     ran = subprocess.run(command, capture_output=True, text=True, check=True)
     modules = set(ran.stderr.splitlines()[-1].split())

@@ -210,7 +210,7 @@ def test_a_voter_who_has_logged_in_on_the_same_machine_is_not_the_officer(desk: 
     )
     name, _, value = answer.headers["Set-Cookie"].partition(";")[0].partition("=")
     desk.cookies.set(name, value)  # browsers send it to every port
-    for path in ("/", "/roll", "/about", "/check"):
+    for path in ("/", "/roll", "/about", "/check", "/small-print"):
         page = desk.get(path)
         assert page.status_code == 200
         assert "/logout" not in page.text

@@ -19,7 +19,14 @@ from support.browsers.passkeys import DeskBrowser, signed_in_client
 from support.fakes.fake_admin_cluster import OfficeStandIn
 
 NOT_SCREENS = {
-    *("/about", "/ballot", "/cast", "/check", "/review"),  # the preview of the voters' pages
+    *(
+        "/about",
+        "/ballot",
+        "/cast",
+        "/check",
+        "/review",
+        "/small-print",
+    ),  # the preview of the voters' pages
     *("/attachments/{digest}", "/log.json", "/record", "/result.{form:str}", "/roll.csv"),
     "/record/parts",
     *("/looks/colours.css", "/looks/logo", "/looks/organisation.toml"),

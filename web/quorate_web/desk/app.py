@@ -30,6 +30,7 @@ from quorate_web.server.middleware.security import (
 )
 from quorate_web.server.static_files import StaticFilesApp
 from quorate_web.site.views import receipt, results, site
+from quorate_web.site.views.small_print import small_print_page
 
 MAX_BODY_BYTES = 64 << 20
 """A list of 500,000 voters has 20 MiB, and a trustee's opening can be larger."""
@@ -49,7 +50,8 @@ ROUTES = [
     Route("/help/{file:path}", help_page),
     Route(RESPONSE_PATH, answer),
     Route("/result.{form:str}", results.result_file),
-    Route("/about", site.about_page),  # A ballot's preview links to this and to /check.
+    Route("/about", site.about_page),  # A ballot's preview leads to this page and the next two.
+    Route("/small-print", small_print_page),
     Route("/check", receipt.check_form),
     Route("/check", receipt.check, methods=_POST),
     Route("/looks/colours.css", site.colours),

@@ -98,6 +98,7 @@ def admit(  # noqa: PLR0913 - a new member has that many properties
         if new or _lacks_ballot(electorate, login):
             warn_of_kept_ballots(login, second_ballots(client, vote, login))
             confirm(f"Let {login} vote in {election}? This cannot be undone.", yes=yes)
+            vote = look_up(client, vote.name, meetings=True)  # it may have ended meanwhile
         with changing_roll(settings):
             member, is_new = corrections.admit(client, code_list, vote, login, new=new_member)
         if isinstance(electorate, SetElectorate):

@@ -22,11 +22,9 @@ from quorate_client.files.output import BALLOTS, RESULT, check_output, write_out
 from quorate_counting.display import visible
 from quorate_counting.publishing.data_export import write_json
 from quorate_counting.publishing.publication import Publication
-from quorate_office.refusal import describe_awaited_paper
 from quorate_office.results.fetching import fetch_publication
 from quorate_office.results.files import write_result
 from quorate_office.votes.lookup import look_up_or_none
-from quorate_office.votes.steps import require_announced
 from quorate_office.votes.vote import Vote
 from quorate_proto.v1.election_pb2 import Election
 
@@ -96,7 +94,10 @@ def result(  # noqa: PLR0913 - as many ways to write it
         vote = look_up_or_none(client, name)
         if vote is None:
             raise rejected("ELECTION_NOT_FOUND")
-        require_announced(vote)
+        if vote.unannounced:
+            from quorate_office.votes.steps import require_announced  # noqa: PLC0415 - seldom
+
+            require_announced(vote)
         publications = [_publication(client, part, form, wait=wait) for part in vote.standing]
         if form in _BALLOT_FORMATS:
             content = _ballots(client, publications, form, question)
@@ -115,6 +116,8 @@ def result(  # noqa: PLR0913 - as many ways to write it
 
 def _publication(client: Client, part: Election, form: Format, *, wait: bool) -> Publication:
     if wait and part.paper.awaited:
+        from quorate_office.refusal import describe_awaited_paper  # noqa: PLC0415 - seldom
+
         console.print_note(f"note: {describe_awaited_paper(part.paper)}")
     results = client.wait_results(part.name) if wait else client.get_results(part.name)
     require_available(results)

@@ -31,12 +31,13 @@ from quorate_cli.output.progress import electorate_progress
 from quorate_client import Client
 from quorate_office.checks.page_check import installed_manifest
 from quorate_office.elections.capacity import setup_warnings
+from quorate_office.elections.manage import approve_page
 from quorate_office.jobs.single_mail import advance_relay
 from quorate_office.relay.officer import TrusteeRelay
 from quorate_office.sealed import announcing, setups
-from quorate_office.sealed.actions import approve_page
 from quorate_office.sealed.setup_folder import SetupFolder
-from quorate_office.sealed.setups import find_sealed, join_names
+from quorate_office.sealed.setups import join_names
+from quorate_office.votes.lookup import look_up
 from quorate_record.formats.booth_manifest import hash_of
 from quorate_record.formats.definition import format_fingerprint
 
@@ -214,9 +215,9 @@ def page(settings: Settings, name: NameArgument, page_hash: HashOption = None) -
     """
     hash_to_sign = read_hash(page_hash) or hash_of(installed_manifest())
     with settings.client() as client:
-        definition = find_sealed(client, name).definition
+        vote = look_up(client, name)
         with interrupt_hint(settings.election_command("status", name)):
-            approval = approve_page(client, definition, hash_to_sign)
+            approval = approve_page(client, vote, hash_to_sign)
         outcome = "UNCHANGED" if approval is None else require_done(approval)
     document = {"election": name, "outcome": outcome, "hash": hash_to_sign.hex()}
     verb = "signed" if outcome == "DONE" else "unchanged"

@@ -140,7 +140,9 @@ def _setup_progress(setup: SetupFolder, definition: Definition | None) -> _Setup
 
 def _show_announced(settings: Settings, name: str) -> None:
     with settings.client() as client:
-        vote = look_up(client, name, drafts_in=Path())
+        profile = settings.profile()
+        may_see_drafts = profile.lab or profile.has_officer_key()
+        vote = look_up(client, name, drafts_in=Path() if may_see_drafts else None)
         status = read_status(client, vote)
     if vote.kind == VoteKind.DRAFT:
         progress = _SetupProgress("not announced yet", next_hint(settings, status))

@@ -307,7 +307,7 @@ async def _show(
 async def _show_interrupted(
     ctx: DeskContext, vote: Vote, error: Text | FieldError | None
 ) -> Response:
-    read_key = partial(_read_key_state, folder=ctx.desk.folder, vote=vote, is_needed=True)
+    read_key = partial(_read_key_state, folder=ctx.desk.folder, vote=vote)
     page = InterruptedSetPage(
         vote=vote,
         key=await ctx.desk.run(read_key) if vote.is_sealed else None,
@@ -443,12 +443,10 @@ async def _key_state(ctx: DeskContext, status: ElectionStatus) -> KeyState | Non
     if not status.needs_key and "extend" not in status.allowed:
         return None
     folder = ctx.desk.folder
-    return await ctx.desk.run(
-        partial(_read_key_state, folder=folder, vote=status.vote, is_needed=status.needs_key)
-    )
+    return await ctx.desk.run(partial(_read_key_state, folder=folder, vote=status.vote))
 
 
-def _read_key_state(client: Client, folder: Path, vote: Vote, *, is_needed: bool) -> KeyState:
+def _read_key_state(client: Client, folder: Path, vote: Vote) -> KeyState:
     wanted = wanted_key(client, vote)
     key = ElectionKey.find(folder, wanted.election_id)
     is_kept = key.has_passphrase_for(wanted.signing_key)
@@ -458,8 +456,6 @@ def _read_key_state(client: Client, folder: Path, vote: Vote, *, is_needed: bool
         return KeyState(is_kept, is_missing=True)
     if key.is_passphrase_lost:
         return KeyState(is_kept, is_passphrase_lost=True)
-    if not is_needed:  # the page refreshes itself, and testing a passphrase is slow
-        return KeyState(is_kept)
     needs_statement = key.is_copy and not key.is_tracked
     return KeyState(is_kept, needs_words=key.needs_words(), needs_statement=needs_statement)
 

@@ -6,6 +6,7 @@ stuck. The nodes validate everything that is uploaded.
 """
 
 import asyncio
+from functools import partial
 
 from starlette.exceptions import HTTPException
 from starlette.responses import Response
@@ -81,7 +82,8 @@ async def approve_page(ctx: DeskContext) -> Response:
         lambda client: manage.approve_page(client, look_up(client, name), page_hash)
     )
     title = lazy("The voting page's fingerprint is published")
-    return ctx.after_action(result, lambda: ctx.show_message(title, Text(page_hash.hex())))
+    published = partial(ctx.show_message, title, Text(page_hash.hex()))
+    return published() if result is None else ctx.after_action(result, published)
 
 
 @desk_page

@@ -1,6 +1,6 @@
 """The audit log page. Signatures are verified on this machine."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 from typing import NamedTuple
@@ -9,7 +9,7 @@ from starlette.responses import Response
 
 from quorate_client import AuditLog, AuditLogEntry
 from quorate_client.api.audit_log import log_to_json, sealed_names, with_election_names
-from quorate_office.votes.lookup import look_up_or_none
+from quorate_office.votes.lookup import names_in_log
 from quorate_proto.signing.encoding import to_base64, to_json
 from quorate_record.action_types import describe_action
 from quorate_web.desk.paging import PAGE_SIZE, TablePage, paginate
@@ -49,7 +49,8 @@ async def log(ctx: DeskContext) -> Response:
     election_name = ctx.query("election")
     actions = audit_log.actions
     if election_name:
-        actions = _about(actions, await _with_parts(ctx, election_name), names)
+        wanted = await ctx.desk.run(partial(names_in_log, name=election_name))
+        actions = _about(actions, wanted, names)
     table = paginate(ctx, actions[::-1])
     shown = with_election_names(replace(audit_log, actions=table.rows), names)
     page = AuditLogPage(
@@ -64,14 +65,8 @@ async def log(ctx: DeskContext) -> Response:
     return ctx.render_page(page)
 
 
-async def _with_parts(ctx: DeskContext, name: str) -> list[str]:
-    """Return an election's name, and those of its parts if it is a set."""
-    vote = await ctx.desk.run(partial(look_up_or_none, name=name))
-    return list(dict.fromkeys([name, *(vote.part_names if vote else ())]))
-
-
 def _about(
-    actions: Sequence[AuditLogEntry], names: Sequence[str], names_by_hash: Mapping[str, str]
+    actions: Sequence[AuditLogEntry], names: Collection[str], names_by_hash: Mapping[str, str]
 ) -> list[AuditLogEntry]:
     """Return the actions on some elections. Those on a sealed one have its hash, and no name."""
     hashes = [election_hash for election_hash, name in names_by_hash.items() if name in names]
