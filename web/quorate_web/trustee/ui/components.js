@@ -43,7 +43,7 @@ export const field = (name, type) =>
     "p",
     {},
     make("label", { for: name }, say(`field.${name}`)),
-    make("input", { id: name, name, type, required: true, autocomplete: "off", spellcheck: "false" }),
+    make("input", { id: name, name, type, required: true, autocomplete: "off", autocorrect: "off", autocapitalize: "none", spellcheck: "false" }),
   );
 
 /**
