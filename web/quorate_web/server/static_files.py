@@ -38,8 +38,8 @@ from quorate_web.server.tweetnacl import read_library
 
 REVALIDATE = "no-cache"
 IMMUTABLE = "max-age=31536000, immutable"
-BROTLI_QUALITY = 6
-"""The highest qualities would block the event loop for a second, to save a tenth."""
+BROTLI_QUALITY = 9
+"""It takes 50 ms for the booth. Higher ones would block the event loop for up to a second."""
 _PACKAGE = Path(str(resources.files("quorate_web")))
 _RESULT_STYLES = resources.files("quorate_counting.publishing") / "templates/result.css"
 _MEDIA_TYPES = {
@@ -50,6 +50,7 @@ _MEDIA_TYPES = {
     ".svg": "image/svg+xml",
     ".txt": "text/plain",
 }
+_SPARE_SPACE = re.compile(r"(?<=[{};:,]) | (?=[{}])")
 _REFUSED_ENCODING = re.compile(r"q=0(\.0*)?")
 
 
@@ -179,7 +180,8 @@ def inline_styles(colour: str) -> str:
     sheets = static_files()["/booth/style.css"], colour_styles(colour)
     styles = "".join(sheet.content.decode() for sheet in sheets)
     without_comments = re.sub(r"/\*.*?\*/", "", styles, flags=re.DOTALL)
-    return " ".join(without_comments.split())
+    one_line = " ".join(without_comments.split())
+    return _SPARE_SPACE.sub("", one_line)  # Pages are sent without compression.
 
 
 def add_versions(template: str, colour: str) -> str:
