@@ -89,7 +89,7 @@ def test_a_keyboard_is_enough_and_every_step_is_told(council: Council, window: W
     go_to(page, "Next rank: jetty")
     type_keys(page, "Enter")
     assert told(page) == ["jetty is number 2"]
-    type_keys(page, "Enter")  # the focus went on to "Better: jetty"
+    type_keys(page, "Enter")  # the focus went on to "Rank higher: jetty"
     assert told(page) == ["jetty is number 1"]
     go_to(page, "q4.1")
     type_keys(page, "ArrowRight", "ArrowRight")

@@ -6,19 +6,16 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Browser, expect
 
-from quorate_client import ActionOutcome, Client, SealedStage, VoterKey
-from quorate_proto.signing.encoding import digest, to_base64
+from quorate_client import Client, VoterKey
 from quorate_record.formats.definition import format_fingerprint
 from support.browsers.booth_voter import Visitor
-from support.nodes.cluster import eventually
 from support.pages.council import KINDS, Council
 from support.samples.informed import QUESTIONS
-from support.sealed.on_nodes import Announced, hold, opened
+from support.sealed.on_nodes import Announced, finish, hold
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 NAME = "Board 2027"
-STAGE_S = 120.0
 BY_ITSELF_MS = 120_000  # a page asks every half minute, and machines may be busy
 
 
@@ -37,7 +34,7 @@ def fill_in(visitor: Visitor, chair: str) -> None:
     """Answer a question of each kind, and look at it once more."""
     for choice in (chair, "Monday", "Sunday", "Abstain"):
         visitor.page.get_by_label(choice, exact=True).check()
-    for button in ("Next rank: boats", "Next rank: roof", "Better: roof"):
+    for button in ("Next rank: boats", "Next rank: roof", "Rank higher: roof"):
         visitor.press(button)
     for choice, rank in (("song", "1"), ("tea", "1"), ("cake", "2")):
         visitor.page.get_by_label(choice, exact=True).select_option(rank)
@@ -52,29 +49,6 @@ def reads(visitor: Visitor, chair: str) -> None:
     """See that the page has the answers of `fill_in`."""
     answers = [chair, "MondaySunday", "roofboats", "tea = songcake", "oar: good", "blue: 5green: 0"]
     expect(visitor.page.locator("main .answer")).to_contain_text([*answers, "Abstain"])
-
-
-def finish(held: Announced, folder: Path, client: Client) -> None:
-    """Close the election, let all trustees open, and officers publish and confirm."""
-    e = held.definition.e
-
-    def at(stage: SealedStage) -> None:
-        eventually(
-            lambda: client.get_sealed_election(NAME).stage == stage, f"it is {stage}", STAGE_S
-        )
-
-    closed = client.submit_action("close-early", {"election": to_base64(e)})
-    assert closed.outcome == ActionOutcome.DONE
-    at(SealedStage.OPENING)
-    for layer, keys in enumerate(held.trustees, 1):
-        client.fetch_record(e, folder / "record")
-        record = (folder / "record").read_bytes()
-        client.put_opening(e, opened(held.definition, keys, layer, record))
-    at(SealedStage.COUNTED)
-    outcome = to_base64(digest(client.get_sealed_election(NAME).response.outcome))
-    for what in ("outcome", "confirm"):
-        said = {"election": to_base64(e), "hash": outcome}
-        assert client.submit_action(what, said).outcome == ActionOutcome.DONE
 
 
 @pytest.mark.extended

@@ -335,3 +335,11 @@ def test_the_saved_file_works_from_disk_and_deletes_the_key_at_the_end(
     expect(trustee.page).to_have_url(re.compile("^file:"))
     trustee.link = trustee.page.url
     trustee.visit("Your key is deleted")
+
+
+def test_a_browser_without_a_database_is_told_of_lockdown_mode(chromium: Browser) -> None:
+    _, relay = closed()
+    trustee = relay.trustee(chromium, 1)
+    trustee.context.add_init_script("delete window.indexedDB")
+    trustee.page.goto(trustee.link)
+    trustee.reads("turn off Lockdown Mode")

@@ -23,6 +23,7 @@ from quorate_client.sync import download_record
 from quorate_counting import Question
 from quorate_counting.definition import Definition as Asked
 from quorate_office.sealed.actions import confirmation, publication
+from quorate_proto.signing.encoding import digest, to_base64
 from quorate_proto.signing.roll import Add, hash_name
 from quorate_proto.v1 import record_pb2, record_pb2_grpc
 from quorate_record.audit.audit import audit
@@ -46,6 +47,7 @@ from support.nodes.cluster import LocalCluster, eventually
 CHAIR = Question("chair", "Who shall chair?", ("Ann", "Ben"), "plurality")
 TRUSTEES = ("tess", "tom", "tina")
 VOTING_S = 20.0
+STAGE_S = 120.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -170,6 +172,33 @@ def opened(
     require_ready(context, layer)
     begin(context, layer)
     return open_ballots(context, LayerKey(layer, session.keys.opening))
+
+
+def count(held: Announced, folder: Path, client: Client) -> bytes:
+    """Close the election, let all trustees open, and return the outcome that the nodes count."""
+    e = held.definition.e
+    name = held.definition.title
+
+    def wait_for(stage: SealedStage) -> None:
+        eventually(lambda: client.get_sealed_election(name).stage == stage, f"{stage}", STAGE_S)
+
+    closed = client.submit_action("close-early", {"election": to_base64(e)})
+    assert closed.outcome == ActionOutcome.DONE
+    wait_for(SealedStage.OPENING)
+    for layer, keys in enumerate(held.trustees, 1):
+        client.fetch_record(e, folder / "record")
+        record = (folder / "record").read_bytes()
+        client.put_opening(e, opened(held.definition, keys, layer, record))
+    wait_for(SealedStage.COUNTED)
+    return client.get_sealed_election(name).response.outcome
+
+
+def finish(held: Announced, folder: Path, client: Client) -> None:
+    """Count the election, and let officers publish and confirm its outcome."""
+    outcome = count(held, folder, client)
+    fields = {"election": to_base64(held.definition.e), "hash": to_base64(digest(outcome))}
+    for action in ("outcome", "confirm"):
+        assert client.submit_action(action, fields).outcome == ActionOutcome.DONE
 
 
 def fetch(cluster: LocalCluster, held: Announced, node: str) -> bytes:

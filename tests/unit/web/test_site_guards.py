@@ -137,3 +137,12 @@ def test_access_log_names_the_receipt_and_its_file(browser, caplog):
         browser.get("/receipt.ballot")
     assert "GET receipt: 303" in caplog.text
     assert "GET receipt_file: 303" in caplog.text
+
+
+def test_a_ballot_without_a_login_asks_for_the_link_and_notes_missing_cookies(browser):
+    browser.cookies.clear()
+    address = browser.get("/ballot?name=Board").headers["location"]
+    assert "'has_lost_login': True, 'saw_no_cookie': True" in browser.get(address).text
+    browser.cookies.set("handover", "1")
+    assert "'has_lost_login': True, 'saw_no_cookie': False" in browser.get(address).text
+    assert "'has_lost_login': False, 'saw_no_cookie': False" in browser.get("/").text

@@ -14,13 +14,14 @@ import { checkBrowser } from "./crypto/onion.js";
 import { errorBox, paragraph, title } from "./ui/components.js";
 import { make, verbatim } from "./ui/dom.js";
 import { LANGUAGES, currentLanguage, errorMessage, loadCatalogues, localized, setConventions, setLanguage, translate } from "./ui/i18n.js";
-import { isVoting, retranslateSteps, showStep } from "./ui/navigation.js";
+import { aimElectionsLink, isVoting, notedElection, retranslateSteps, showStep } from "./ui/navigation.js";
 import { setHelp } from "./ui/notices.js";
 import { endLoginsForLink, startSession } from "./ui/session.js";
 import { showLogin } from "./views/login.js";
 import { openPlainPage } from "./views/next.js";
 import { showVerification } from "./views/verify.js";
-import { recallInTab, recallLetter } from "./voter/remembered_code.js";
+import { forgetDrafts } from "./voter/drafts.js";
+import { boothLogins, hasSeveralVoters, recallInTab, recallLetter } from "./voter/remembered_code.js";
 import { holdInvitations, readInvitations } from "./voter/sign_in.js";
 
 const element = (/** @type {string} */ id) => /** @type {HTMLElement} */ (document.getElementById(id));
@@ -62,11 +63,26 @@ async function begin() {
   const { invitations, ...recalled } = await recallLetter(site.storage_key ?? "", site.voter, chosen);
   if (!hasSignedIn) holdInvitations(site.voter, invitations);
   const kept = await recallInTab();
-  if (kept && (!site.voter || site.voter === kept.name)) return showLogin(kept, chosen, true);
+  if (kept && (!site.voter || site.voter === kept.name)) {
+    await keepDraftsOf(kept.name);
+    return showLogin(kept, chosen, true);
+  }
   // A link takes precedence, even if it has lost its code: it may be another voter's.
   const isLink = letter.code || letter.name !== (site.voter ?? "") || query.has("link");
-  const code = isLink ? "" : recalled.code;
-  showLogin(code ? { ...letter, ...recalled } : letter, chosen, Boolean(code));
+  if (isLink || !recalled.code) {
+    forgetDrafts();
+    return showLogin(letter, chosen, false);
+  }
+  if (hasSeveralVoters(false)) forgetDrafts(); // anybody may have switched to this voter
+  else await keepDraftsOf(site.voter);
+  // If this page has lost its own login, that of the plain pages may open no other election here.
+  showLogin({ ...letter, ...recalled, e: notedElection() || recalled.e }, chosen, true);
+}
+
+/** Drop the unsent answers if another voter has used the booth since: a sleeping tab misses that. @param {string} name */
+async function keepDraftsOf(name) {
+  const [latest] = await boothLogins();
+  if (latest?.letter.name !== name) forgetDrafts();
 }
 
 /** Render the header and footer in the current language. */
@@ -81,7 +97,7 @@ function renderFrame() {
     "nav",
     { "aria-label": translate("pages") },
     make("a", { href: "/elections", onclick: openPlainPage }, localized("pages.elections")),
-    make("a", { href: "/about" }, localized("pages.about")),
+    make("a", { href: "/about", target: "_blank" }, localized("pages.about")),
   );
   const help = make("details", {}, make("summary", {}, localized("help")), contact && verbatim("p", contact), pages);
   help.open = !isVoting();
@@ -109,6 +125,7 @@ function renderFrame() {
     help,
     make("details", { id: "language" }, verbatim("summary", names[currentLanguage()]), make("p", { class: "languages" }, languages)),
   );
+  aimElectionsLink();
 }
 
 /** @param {string} language */

@@ -14,7 +14,7 @@ export function rankByButtons(list) {
   const rows = [];
   for (const item of list.children) rows.push(rowOf(list, item, rows, status));
   show(rows);
-  list.addEventListener("change", () => show(rows));
+  for (const type of ["change", "filled"]) list.addEventListener(type, () => show(rows));
   return () => show(rows);
 }
 
@@ -36,6 +36,7 @@ function rowOf(list, item, rows, status) {
     made.addEventListener("click", () => {
       move(rows, row, wanted());
       show(rows);
+      select.dispatchEvent(new Event("input", { bubbles: true })); // as if the voter had used the select
       const usable = (each) => !each.hidden && !each.disabled;
       [made, row.add, row.up, row.down, row.out].find(usable)?.focus();
       const words = select.value ? row.labels.is : row.labels.none;

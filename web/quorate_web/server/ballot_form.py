@@ -38,8 +38,6 @@ _BALLOT_FIELDS = {"election", "id", "owner", "seen"}
 """The fields of a ballot form besides its answers."""
 _ANSWER_FIELD = re.compile(r"q[0-9]{1,2}(\.([0-9]{1,3}|wv?))?")
 _NUMBER = re.compile(r"[0-9]{1,3}")
-_NUMBER_THEM = lazy("Give your first choice a 1, your second a 2, and so on.")
-_ORDER_THEM = lazy("Put your first choice first, then your second, and so on.")
 
 
 class BallotQuestion(NamedTuple):
@@ -60,10 +58,7 @@ class BallotQuestion(NamedTuple):
     @property
     def instructions(self) -> list[Text]:
         """The sentences that explain how to answer."""
-        sentences = list(instructions(self.question, self.withdrawn))
-        if self.previews_booth and not self.question.counting_method.equal_ranks:
-            return [_ORDER_THEM if text == _NUMBER_THEM else text for text in sentences]
-        return sentences
+        return list(instructions(self.question, self.withdrawn))
 
     @property
     def offers_blank(self) -> bool:
@@ -173,9 +168,11 @@ def _choosing_instructions(question: Question) -> Iterator[Text]:
 
 def _ranking_instructions(question: Question, choices: int) -> Iterator[Text]:
     bounds = {"min": question.min, "max": question.max}
-    yield _NUMBER_THEM
     if question.counting_method.equal_ranks:
+        yield lazy("Give your first choice a 1, your second a 2, and so on.")
         yield lazy("Choices that you like equally may have the same number.")
+    else:  # These words fit the script's buttons, and the numbers of a page without scripts.
+        yield lazy("Put your first choice first, then your second, and so on.")
     if question.min == question.max:
         yield lazy("Rank exactly %(max)s.", **bounds)
     elif question.min > 1 or question.max < choices:

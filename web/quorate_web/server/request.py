@@ -434,6 +434,7 @@ class RequestContext:
         if settings.sign_in and settings.portal_url and error in _BALLOT_IS_KEPT:
             error = _KEPT_WITH_CODE
         form = self.form
+        has_lost_login = bool(self.query("lost"))
         page = LoginPage(
             carried=carried(self.filled) if "election" in form else {},
             error=error,
@@ -443,6 +444,8 @@ class RequestContext:
             next=self.query("next") or form.value("next"),
             meeting=self.query("meeting") or form.value("meeting"),
             result=self.query("result") or form.value("result"),
+            has_lost_login=has_lost_login,
+            saw_no_cookie=has_lost_login and not self.handover.is_known,
             is_form=bool(self.filled),
             path=self._path if self.filled else "/",
         )
@@ -477,7 +480,7 @@ class RequestContext:
     def require_login(self) -> Response:
         """Ask a voter without a valid session to log in."""
         if "election" not in self.filled:
-            return redirect("/", next=self.query("name"))
+            return redirect("/", next=self.query("name"), lost="1")
         origin = self.request.headers.get("origin", "")
         host = self.request.headers.get("host", "")
         is_from_other_server = origin in self.site.settings.urls and urlsplit(origin).netloc != host

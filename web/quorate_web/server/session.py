@@ -53,7 +53,7 @@ ADDING_COOKIE = "adding"
 """It lets one more voter join (rule 5). The booth reads and sets it too."""
 ADDING_S = 600
 BOOTH_COOKIE = "booth"
-"""Scripts keep the key to the booth's logins in it."""
+"""Scripts keep the key to the booth's logins and to unsent answers in it."""
 MAX_COOKIE_CHARS = 3000  # browsers keep 4096 bytes
 MAX_LOGINS = 4
 MAX_BALLOTS = 20  # as many as a sign-in hands out
@@ -314,6 +314,11 @@ class Handover:
         self._sent = sent
         # A new form must be newer than the last handover, although the servers' clocks differ.
         self.now_ms = max(time.time_ns() // 1_000_000, self._last_ms + 1)
+
+    @property
+    def is_known(self) -> bool:
+        """Whether the request has the cookie, which every browser gets with its first login."""
+        return self._last_ms > 0
 
     def came_after(self, shown: str) -> bool:
         """Return whether the browser changed hands after a form was shown."""

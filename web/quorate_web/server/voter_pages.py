@@ -57,6 +57,10 @@ class LoginPage(Page):
     """The election that the voter came for. `meeting` and `result` are the other targets."""
     meeting: str
     result: str
+    has_lost_login: bool
+    """Whether the voter comes from a page that needs a login."""
+    saw_no_cookie: bool
+    """Whether the browser may have that login, and has only withheld its cookies."""
     is_form: bool
     """Whether changing the language sends the form again, to `path`."""
     path: str

@@ -8,7 +8,7 @@ const ballot = () => document.querySelector("form#ballot");
 function check() {
   if (document.body.dataset.shown === undefined || !hasChangedHands()) return; // only a voter's page has it
   document.body.textContent = document.title = "";
-  location.replace("/");
+  location.replace("/?lost=1");
 }
 
 const markOwner = () => ballot() && history.replaceState({ owner: document.body.dataset.owner }, "");

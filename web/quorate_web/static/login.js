@@ -5,11 +5,12 @@ import { inTurn } from "/booth/api/server_order.js";
 import { createSigner } from "/booth/crypto/ed25519.js";
 import { CodedError } from "/booth/errors.js";
 import { fromBase64, toBase64 } from "/booth/formats/bytes.js";
+import { focusAndAnnounce } from "/booth/ui/announce.js";
 import { codeSpellings, deriveLogin, deriveLookup, readCode } from "/booth/voter/codes.js";
 import { loginMessage } from "/booth/voter/login_message.js";
 import { boothLogins, forgetBoothLogins, forgetLogins, isAdding, newStorageKey, otherTabs, rememberCode } from "/booth/voter/remembered_code.js";
 import { invitationsOf, signForAll } from "/booth/voter/sign_in.js";
-import { pageIn, showPage, WITH_PAGE } from "/looks/page.js";
+import { arrivedByHistory, pageIn, showPage, WITH_PAGE } from "/looks/page.js";
 import { canFetch, findServer, moveTo, post, request, servers } from "/looks/servers.js";
 
 const ERROR_KINDS = { 403: "refused", 429: "often" }; // by the answer's status
@@ -151,6 +152,10 @@ function goOn() {
 
 const hasCookies = () => /(?:^|; )(?:__Host-|__Secure-)?handover=/.test(document.cookie);
 
+// A reload in WebKit still counts as coming from the webmail that had the link, so it sends no
+// SameSite cookie. A request that this page makes does.
+if (form?.hasAttribute("data-saw-no-cookie") && hasCookies() && arrivedByHistory()) queueMicrotask(goOn);
+
 /** Return the fragment with a meeting's fingerprint, or "". Redirects carry it along. */
 const fingerprint = () => /^#m=[\w-]+$/.exec(location.hash)?.[0] ?? "";
 
@@ -180,5 +185,5 @@ function complain(flaw) {
   link.href = needsName ? "#name" : "#code";
   if (needsName) document.getElementById("older-letter").open = true;
   problem.hidden = false;
-  problem.focus();
+  focusAndAnnounce(problem);
 }

@@ -1,5 +1,8 @@
 // Fills in a holder's ballots with the members' instructions, which the portal has, and asks before
 // one is cast against its instruction. The tab keeps them until their vote is over, in case the portal fails.
+import { fillIn } from "/booth/form/fill.js";
+import { focusAndAnnounce } from "/booth/ui/announce.js";
+import { dropAnswers } from "/looks/meeting-unsent.js";
 
 /**
  * @typedef {object} Instruction
@@ -196,13 +199,14 @@ export async function mayCast(form, pressed, onChange) {
   back.addEventListener("click", () => {
     question.remove();
     delete form.dataset.changed;
+    dropAnswers(form);
     prefill(form, given);
     onChange();
     /** @type {HTMLElement} */ (form.querySelector(":scope > button")).focus();
   });
   form.addEventListener("change", () => question.remove(), { once: true });
   form.append(question);
-  text.focus();
+  focusAndAnnounce(text);
   question.scrollIntoView({ block: "nearest" });
   return false;
 }
@@ -234,12 +238,8 @@ function isFollowed(form, given) {
  * @param {Instruction["fields"]} fields
  */
 function fill(form, fields) {
-  const unplaced = JSON.parse(JSON.stringify(fields)); // the fields for written names share one name
-  for (const each of /** @type {NodeListOf<HTMLInputElement>} */ (form.querySelectorAll("[name^=q]"))) {
-    if (["radio", "checkbox"].includes(each.type)) each.checked = fields[each.name]?.includes(each.value) ?? false;
-    else each.value = unplaced[each.name]?.shift() ?? "";
-  }
-  for (const list of form.querySelectorAll("[data-ranking], [data-budget], [data-write-ins]")) list.dispatchEvent(new Event("filled"));
+  const entries = Object.entries(fields).flatMap(([name, values]) => values.map((value) => /** @type {[string, string]} */ ([name, value])));
+  fillIn(form, entries);
   const filled = new FormData(form);
   return Object.entries(fields).every(([name, values]) => values.every((value) => filled.getAll(name).includes(value)));
 }

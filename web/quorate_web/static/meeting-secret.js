@@ -59,7 +59,7 @@ export async function secretVotes({ member, fingerprint, servers, liveServer, te
         riskNotice(definition),
       ];
       const codeField = !member.code && document.getElementById("code-field").content.cloneNode(true);
-      const parts = [...notices, fieldsets(definition, orders, isForAll ? "all-" : `b${cards[0]}-`, texts.yourAnswer), codeField];
+      const parts = [...notices, fieldsets(definition, orders, isForAll ? "all-" : `b${cards[0]}-`), codeField];
       form.querySelector(".questions").replaceWith(make("div", {}, parts));
       form.querySelector(":scope > button").hidden = false;
       form.append(caveats(definition));
@@ -111,7 +111,7 @@ function warnOfBrowser(error) {
 /** Replace the server's words above the ballots with the signed ones. Several questions stand in the forms. */
 function showWording({ description, questions }) {
   const asked = questions.flatMap((question, at) => [
-    make("p", { class: "asked", dir: "auto", translate: "no" }, questions.length > 1 && `${at + 1}. `, question.text),
+    make("h3", { class: "asked", id: questions.length === 1 && "asked", dir: "auto", translate: "no" }, questions.length > 1 && `${at + 1}. `, question.text),
     question.description && prose(question.description),
   ]);
   const words = make("div", { class: questions.length > 1 && "several" }, asked);
@@ -133,15 +133,18 @@ function problem(error) {
 }
 
 /** Return the questions. `prefix` keeps their ids apart from those of the holder's other ballots. */
-function fieldsets(definition, orders, prefix, yourAnswer) {
+function fieldsets(definition, orders, prefix) {
   const { questions } = definition;
   const files = fetchAttachments(questions);
   return questions.flatMap((question, number) => {
     const offer = { order: orders[number], withdrawn: [], files, restore: () => {} };
     const isWorded = questions.length === 1;
-    const shown = isWorded ? { ...question, text: yourAnswer, description: "" } : question;
+    const shown = isWorded ? { ...question, description: "" } : question;
     const fieldset = questionFieldset(shown, number, questions.length, offer, definition);
-    fieldset.querySelector("legend").classList.toggle("hidden", isWorded);
+    if (isWorded) {
+      fieldset.querySelector("legend").remove();
+      fieldset.setAttribute("aria-labelledby", "asked");
+    }
     for (const name of ["id", "for", "aria-describedby"]) {
       for (const each of [fieldset, ...fieldset.querySelectorAll(`[${name}]`)]) {
         if (each.hasAttribute(name)) each.setAttribute(name, prefix + each.getAttribute(name));

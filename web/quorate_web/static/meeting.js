@@ -4,18 +4,22 @@ import { backOff, HALL_MS, pause, setBusyServer, SLOW_MS } from "/booth/api/back
 import { quickest } from "/booth/api/server_order.js";
 import { toHex } from "/booth/formats/bytes.js";
 import { rankByButtons } from "/booth/ranking.js";
+import { announce, focusAndAnnounce } from "/booth/ui/announce.js";
 import { trackVotes } from "/booth/vote_budget.js";
+import { forgetDrafts } from "/booth/voter/drafts.js";
 import { recallLetter } from "/booth/voter/remembered_code.js";
 import { offerWriteIns } from "/booth/written_names.js";
 import { answersOf, awaitsInstructions, followInstructions, keepInstructions, mayCast } from "/looks/meeting-instructions.js";
 import { followOwnInstructions } from "/looks/meeting-own-instructions.js";
 import { follow } from "/looks/meeting-stream.js";
+import { dropAnswers, keepAnswers } from "/looks/meeting-unsent.js";
 import { canFetch, findOwnName, hasChangedHands, ownNames, request, servers, Tries } from "/looks/servers.js";
 
 const GRACE_MS = 1500; // a failover that is quicker goes unnoticed
 const RECONNECT_MS = 1000;
 const MOVE_GAP_MS = 20_000; // servers that are full would otherwise pass a page back and forth
 const AT_ONCE = 4; // browsers open six connections to a server, and the stream has one
+const SPOKEN = ":is(.panel, .vote) h2, .asked, .question > legend, .result > h3, .verdict, #meeting > .note, .roll-call";
 const root = document.getElementById("meeting");
 const offline = document.getElementById("offline");
 const agendaBox = document.getElementById("agenda");
@@ -39,7 +43,7 @@ if (canFetch) {
   root.addEventListener("click", ({ target }) => {
     if (target.id === "absent" && member.code) target.hash = `code=${member.code}`;
   });
-  root.addEventListener("change", keepBlankApart);
+  root.addEventListener("change", keepBlankApart, { capture: true }); // before the answers are kept
   root.addEventListener("keydown", ignoreEnter);
   for (const type of ["change", "click"]) root.addEventListener(type, noteAnswer);
   follow(() => [`${server}/meeting/events?${query}`, options({})], { hello, view, item, agenda, status: quorum, beat, lost });
@@ -93,8 +97,9 @@ const pageServer = () => (ownNames.length ? location.origin : server);
 /** Empty the page, and ask for a login. */
 function leave() {
   keepInstructions({});
+  forgetDrafts();
   document.body.textContent = document.title = "";
-  const page = new URLSearchParams({ meeting: texts.name });
+  const page = new URLSearchParams({ meeting: texts.name, lost: "1" });
   location.replace(`${pageServer()}/?${page}${fingerprint && `#${new URLSearchParams({ m: fingerprint })}`}`);
 }
 
@@ -179,10 +184,23 @@ function view(now) {
     agendaBox.open = now.state === "ended" || !(now.vote || now.debated);
     root.querySelector("h2[tabindex]")?.focus({ preventScroll: true });
     scrollTo(0, 0);
+    announceStep(wanted.filter((part) => !old.includes(part)));
   }
+  if (shownStep === null && now.state === "open") announceStep(wanted); // the member has come during a vote
+  if (now.state !== "open") forgetDrafts();
   if (shownStep !== step && now.state === "open" && now.ballots.length) reconnect();
   shownStep = step;
   checkResults();
+}
+
+/** Speak what these children of `root` say: the stage, the question and the outcome. */
+function announceStep(children) {
+  // A secret vote's question waits for its signed words: see `showSecret`.
+  const awaitsWording = root.querySelector("form[data-e] .questions") !== null;
+  const hasNewStage = children.some((child) => child.matches(".vote"));
+  const sections = hasNewStage ? [...children, root.querySelector(".wording")] : children;
+  const parts = [...root.querySelectorAll(awaitsWording ? ".vote h2" : SPOKEN)];
+  announce(parts.filter((part) => sections.some((section) => section.contains(part))));
 }
 
 /** Browsers drop idle connections during a debate. Open one for the ballot while the member reads. */
@@ -204,10 +222,21 @@ function standsFor(old, made) {
 
 function prepare(element) {
   sources.set(element, element.outerHTML);
-  for (const list of element.querySelectorAll("[data-ranking]")) list.addEventListener("filled", rankByButtons(list));
+  for (const list of element.querySelectorAll("[data-ranking]")) rankByButtons(list);
   for (const box of element.querySelectorAll("[data-budget]")) trackVotes(box);
   for (const box of element.querySelectorAll("[data-write-ins]")) offerWriteIns(box);
   for (const form of element.querySelectorAll("form[data-e]")) showSecret(form);
+  for (const form of element.querySelectorAll("form:not([data-e])")) {
+    if (form.querySelector(".question")) restoreAnswers(form);
+  }
+}
+
+/** Answers from before a reload are the holder's own, so no instruction overrules them. */
+async function restoreAnswers(form) {
+  if (!(await keepAnswers(form))) return;
+  form.setAttribute("data-changed", "");
+  form.closest("details")?.setAttribute("open", "");
+  updateAll();
 }
 
 // ------------------------------------------------------------------ forms
@@ -247,7 +276,8 @@ async function submit(event) {
   const ballot = form.closest(".ballot");
   if (!(await mayCast(form, event.submitter, updateAll)) || "sending" in form.dataset) return;
   await send(form, new FormData(form));
-  ballot?.querySelector(".cast")?.focus();
+  const outcome = ballot?.querySelector(".cast");
+  if (outcome) focusAndAnnounce(outcome);
 }
 
 /** Send a form's fields until they are answered, and show that. Return the answer, or null. */
@@ -331,7 +361,8 @@ async function castTogether(together) {
   setSending(together, false);
   updateAll();
   showTotal(together, { keepsForm: true });
-  root.querySelector(".against p")?.focus();
+  const question = root.querySelector(".against p");
+  if (question) focusAndAnnounce(question);
 }
 
 /** Cast each ballot that still has the answers of its instruction. */
@@ -361,7 +392,7 @@ function showTotal(all, { keepsForm = false } = {}) {
   if (keepsForm) all.before(total);
   else all.replaceWith(total);
   updateTotal();
-  total.focus();
+  focusAndAnnounce(total);
 }
 
 const ownersOf = (ballots) => ballots.map((ballot) => ballot.dataset.name || texts.ownBallot).join(", ");
@@ -420,6 +451,7 @@ async function castAll(all) {
     return say(all, answer.message, true);
   }
   await inTurns(others.values(), sendOne);
+  dropAnswers(all);
   all.previousElementSibling.remove();
   showTotal(all);
 }
@@ -473,6 +505,7 @@ function showOutcome(section, answer) {
   const named = answer.outcome.toLowerCase().replace(/_(.)/g, (_, letter) => letter.toUpperCase());
   const outcome = outcomeLine(isCounted, answer.message ?? (isCounted ? texts.cast : (texts[named] ?? texts.refused)));
   section.dataset.outcome = answer.outcome;
+  dropAnswers(section.querySelector("form"));
   section.querySelector(".apart, form")?.replaceWith(outcome, answer.file ? receipt(section, answer) : "");
 }
 
@@ -512,7 +545,10 @@ async function showSecret(form) {
   for (let failures = 0; form.isConnected; failures++) {
     try {
       const problem = await (await loadSecrets()).show(form);
-      return say(form, problem, true);
+      say(form, problem, true);
+      if (problem) return;
+      if (form.isConnected) announceStep([...root.querySelectorAll(".vote, .ballot")]);
+      return restoreAnswers(form);
     } catch {
       if (failures) say(form, document.body.dataset.silent, true);
       await backOff(failures + 1);

@@ -3,9 +3,12 @@
 // that lacks what it needs, forms and links work as usual and the voter opens another address by hand.
 import { SLOW_MS } from "/booth/api/back_off.js";
 import { inTurn } from "/booth/api/server_order.js";
+import { announce } from "/booth/ui/announce.js";
+import { forgetDrafts } from "/booth/voter/drafts.js";
 import { forgetLogins, otherTabs } from "/booth/voter/remembered_code.js";
 import { onEachPage, pageIn, showPage, WITH_PAGE } from "/looks/page.js";
 import { canFetch, findServer, moveLoginTo, moveTo, servers, timeoutFor, Tries, voidLogin } from "/looks/servers.js";
+import { forgetAnswers } from "/looks/unsent.js";
 
 // Without `submitter` (Safari before 15.4) "Change it" could not be told from "Cast my ballot".
 const knowsButton = typeof SubmitEvent === "function" && "submitter" in SubmitEvent.prototype;
@@ -32,7 +35,10 @@ function takeOver(form) {
     const path = event.submitter?.getAttribute("formaction") ?? usual;
     keepAnswer(form, event.submitter);
     say(form, texts.busy);
-    if (path === "/switch") otherTabs?.postMessage({ arrived: form.elements.voter.value });
+    if (path === "/switch") {
+      forgetDrafts();
+      otherTabs?.postMessage({ arrived: form.elements.voter.value });
+    }
     try {
       if (path === "/cast") await cast(form);
       else if (path === "/logout") await logOut(form);
@@ -70,6 +76,7 @@ async function cast(form) {
     const { server, answer } = found;
     if (pageIn(answer)) return showPage(answer);
     if (answer.type !== "opaqueredirect") return submit(form, server, "/cast"); // its answer is a page
+    await forgetAnswers(form.elements.election.value); // the receipt may be at another address
     moveTo(server);
     return location.replace(`${server}/receipt`); // Back leads to the ballot, not to this form
   }
@@ -96,6 +103,7 @@ async function logOut(form) {
   if (found) return submit(form, found.server, "/logout");
   voidLogin();
   document.querySelector("main").textContent = texts.loggedOut;
+  announce([document.querySelector("main")]);
 }
 
 async function submit(form, server, path) {
@@ -107,7 +115,7 @@ async function submit(form, server, path) {
 async function follow(event) {
   const link = event.target.closest("a[href]");
   if (!link || event.button || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
-  if (!servers.includes(link.origin) || link.hash || link.hasAttribute("download")) return;
+  if (!servers.includes(link.origin) || link.hash || link.target || link.hasAttribute("download")) return;
   if (link.origin !== location.origin) return moveTo(link.origin);
   event.preventDefault();
   const found = await findServer();
@@ -122,6 +130,7 @@ function say(place, text) {
     status = place.appendChild(document.createElement("span"));
     status.className = "hint";
     status.setAttribute("role", "status");
+    announce([status]); // a live region that comes with its text is not heard
   }
   status.textContent = text;
 }

@@ -34,11 +34,7 @@ export function questionFieldset(defined, number, count, { order, withdrawn, fil
   return make(
     "fieldset",
     { class: "question", id: `question-${number}`, tabindex: -1, "aria-describedby": `how-${number}` },
-    make(
-      "legend",
-      {},
-      make("span", { dir: "auto" }, count > 1 ? `${number + 1}. ${question.text}` : question.text),
-    ),
+    make("legend", {}, make("h2", { dir: "auto" }, count > 1 ? `${number + 1}. ${question.text}` : question.text)),
     question.description && prose(question.description),
     make("p", { class: "hint", id: `how-${number}` }, how),
     withdrawn.length > 0 && withdrawals(question, withdrawn, restore),

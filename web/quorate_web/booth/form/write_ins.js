@@ -17,6 +17,7 @@ const TEXT_FIELD = {
   dir: "auto",
   translate: "no",
   autocomplete: "off",
+  autocorrect: "off", // an iPhone would turn a rare name into a common word
   spellcheck: "false", // a browser may send the text to a service
 };
 

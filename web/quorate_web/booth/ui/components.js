@@ -2,6 +2,7 @@
 /** Shared UI components: error boxes, buttons with a busy state, and form fields. */
 
 import { Unavailable } from "../api/http.js";
+import { focusAndAnnounce } from "./announce.js";
 import { make } from "./dom.js";
 import { errorMessage, live, localized, translate } from "./i18n.js";
 
@@ -63,7 +64,7 @@ export async function runBusy(pressed, action) {
   } catch (error) {
     const shown = errorBox(() => describeError(error));
     place?.prepend(shown);
-    shown.focus();
+    focusAndAnnounce(shown);
   } finally {
     pressed.disabled = false;
   }
@@ -106,6 +107,7 @@ export function field(name, given) {
       id,
       name,
       "aria-describedby": `${id}-hint`,
+      autocorrect: "off", // none of these fields takes prose
       ...given,
     }),
   );

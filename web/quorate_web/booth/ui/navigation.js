@@ -4,6 +4,7 @@
  * ballot was sent, Back cannot return to earlier steps.
  */
 
+import { announceStep, clearAnnouncement } from "./announce.js";
 import { make } from "./dom.js";
 import { retranslate } from "./i18n.js";
 
@@ -16,6 +17,7 @@ let isClosed = false;
 let banner = [];
 
 const main = () => /** @type {HTMLElement} */ (document.getElementById("main"));
+const stateNow = () => ({ ...history.state, step: current });
 
 /**
  * Show a new step. Its first heading is what it is called.
@@ -27,8 +29,8 @@ export function showStep(...content) {
   steps.length = current + 1;
   steps.push(make("div", {}, content));
   show(steps.length - 1);
-  if (current) history.pushState({ step: current }, "");
-  else history.replaceState({ step: 0 }, "");
+  if (current) history.pushState(stateNow(), "");
+  else history.replaceState(stateNow(), "");
 }
 
 /**
@@ -40,7 +42,7 @@ export function showFinalStep(...content) {
   if (isClosed) return;
   steps.splice(0, steps.length, make("div", {}, content));
   show(0);
-  history.pushState({ step: 0 }, "");
+  history.pushState(stateNow(), "");
 }
 
 /**
@@ -54,12 +56,30 @@ export function startSteps(above) {
   banner = [above];
 }
 
+/** Forget the steps after this one, so that Forward leads to no review of earlier answers. */
+export function dropLaterSteps() {
+  steps.length = current + 1;
+}
+
+/**
+ * Note in the history which election this page shows, for when it has lost its login.
+ *
+ * @param {string | undefined} fingerprint "" for a list of elections
+ */
+export function noteElection(fingerprint) {
+  history.replaceState({ ...history.state, fingerprint }, "");
+}
+
+/** Return what `noteElection` noted before this page was loaded again. @returns {string | undefined} */
+export const notedElection = () => history.state?.fingerprint;
+
 /** Blank the page for good: whatever is still under way can show nothing. */
 export function closeSteps() {
   isClosed = true;
   steps.length = 0;
   banner = [];
   main().replaceChildren();
+  clearAnnouncement();
   document.title = "Quorate";
 }
 
@@ -67,7 +87,15 @@ export function closeSteps() {
 export const isVoting = () => Boolean(main().querySelector(".question, .tick, .success ~ details"));
 
 /** Warn before the page is closed, or no longer. @param {boolean} warns */
-export const warnOnLeave = (warns) => void (isUnsent = warns);
+export function warnOnLeave(warns) {
+  isUnsent = warns;
+  aimElectionsLink();
+}
+
+/** "My elections" takes the login along, so it needs a new tab only while answers are unsent. */
+export function aimElectionsLink() {
+  document.querySelector("footer a[href='/elections']")?.setAttribute("target", isUnsent ? "_blank" : "_self");
+}
 
 /** Render all texts again in the current language. */
 export function retranslateSteps() {
@@ -80,7 +108,7 @@ addEventListener("popstate", (event) => {
   const step = event.state?.step;
   if (step === current) return;
   if (steps[step]) show(step);
-  else if (steps.length) history.pushState({ step: current }, "");
+  else if (steps.length) history.pushState(stateNow(), "");
 });
 
 addEventListener("beforeunload", (event) => {
@@ -97,6 +125,7 @@ function show(step) {
   first?.setAttribute("tabindex", "-1");
   first?.focus();
   scrollTo(0, 0);
+  announceStep();
 }
 
 function name() {

@@ -6,7 +6,8 @@
  * stores is encrypted: see `voter/ballot_store.js` and `voter/remembered_code.js`.
  * Rule 2. Logging out, opening another link and leaving the page each blank it at once. The next
  * voter gets a newly loaded page, which no earlier request or timer can reach.
- * Rule 3. A login to the booth survives a reload, and no other way back to the page.
+ * Rule 3. A login to the booth survives a reload, also that of a tab which the browser has discarded,
+ * and no other way back to the page. So the booth's links open a new tab.
  * Rule 4. Voters who share a browser can switch between their logins, and one of them acts at a time:
  * the other tabs are blanked. Anybody can switch, so only a voter's own link or code shows their vote.
  * Rule 5. Another voter's link or login ends the browser's logins, unless one of their voters has
@@ -14,10 +15,11 @@
  */
 
 import { endPlainLogin, getSite, switchPlainLogin } from "../api/http.js";
-import { boothLogins, firstHandover, forgetInTab, forgetLogins, hasSeveralVoters, isAdding, lastHandover, otherTabs, rememberInTab, setAdding, treatDeviceAsShared } from "../voter/remembered_code.js";
+import { boothLogins, firstHandover, forgetInTab, forgetLogins, forgetTabLogin, hasSeveralVoters, isAdding, lastHandover, noteLeaving, otherTabs, rememberInTab, setAdding, takeLeavingNote, treatDeviceAsShared } from "../voter/remembered_code.js";
+import { announceStep } from "./announce.js";
 import { make, verbatim } from "./dom.js";
 import { _, live, localized } from "./i18n.js";
-import { closeSteps, startSteps } from "./navigation.js";
+import { closeSteps, noteElection, startSteps } from "./navigation.js";
 
 const WEEK_S = 7 * 86_400; // longer than any login
 
@@ -87,7 +89,8 @@ async function followHandover() {
 export function startSession(loggedIn, logins) {
   const letter = letterInAddress();
   if (location.hash && !isReadLink()) history.replaceState(null, "", location.pathname + location.search);
-  if (Object.keys(letter).length || !isReload()) forgetInTab();
+  const isResumed = isReload(takeLeavingNote());
+  if (Object.keys(letter).length || !isResumed) forgetTabLogin();
   [plainVoter, plainLogins] = [loggedIn, logins];
   owner = { name: letter.name ?? (letter.code ? "" : loggedIn) };
   if (letter.name && plainVoter) leadPlainPagesTo(letter.name);
@@ -96,6 +99,7 @@ export function startSession(loggedIn, logins) {
     if (Object.keys(letterInAddress()).length || isReadLink()) restart();
   });
   addEventListener("pagehide", closeSteps);
+  addEventListener("pagehide", noteLeaving);
   addEventListener("pageshow", (event) => event.persisted && restart());
   otherTabs?.addEventListener("message", ({ data: { arrived } }) => {
     if (arrived !== undefined) pauseUnless(arrived);
@@ -157,6 +161,7 @@ function switches(logins, more = null) {
 async function switchTo({ name, letter }) {
   closeSteps();
   forgetInTab();
+  noteElection(undefined); // the other voter may be in another one
   await switchPlainLogin(name).catch(() => {}); // another tab may have logged in since this page was loaded
   if (letter) await rememberInTab(letter);
   location.reload();
@@ -170,10 +175,12 @@ async function pauseUnless(name) {
   forgetInTab();
   const out = make("button", { type: "button", class: "plain", onclick: logOut }, localized("who.log-out-all"));
   document.getElementById("main")?.append(make("h1", {}, localized("who.paused")), switches(await allLogins()), out);
+  announceStep();
 }
 
 function addPerson() {
   setAdding(true);
+  forgetInTab();
   location.assign("/booth/?adding=1");
 }
 
@@ -186,7 +193,9 @@ async function leave() {
   treatDeviceAsShared(); // a login that is still under way keeps nothing either
   forgetLogins();
   closeSteps();
+  noteElection(undefined);
   document.getElementById("main")?.append(make("h1", {}, localized("who.logged-out")));
+  announceStep();
   const server = await endPlainLogins();
   if (server) location.replace(`${server}/booth/`);
 }
@@ -219,17 +228,22 @@ function leadPlainPagesTo(name) {
   );
 }
 
-/** Return whether the voter has reloaded the page, or a browser that was short of memory has. */
-function isReload() {
+/**
+ * Return whether the voter has reloaded the page, or a browser that was short of memory has.
+ *
+ * @param {boolean} wasLeft WebKit restores a tab as if by Back, but that page was never left
+ */
+function isReload(wasLeft) {
   const [arrival] = /** @type {PerformanceNavigationTiming[]} */ (performance.getEntriesByType("navigation"));
-  return arrival?.type === "reload" || ("wasDiscarded" in document && document.wasDiscarded);
+  const isRestored = arrival?.type === "back_forward" && !wasLeft;
+  return arrival?.type === "reload" || isRestored || ("wasDiscarded" in document && document.wasDiscarded);
 }
 
 /** Return whether the address has only a read token, which is not personal and may stay. */
 const isReadLink = () => /^#t=[\w-]*$/.test(location.hash);
 
 function restart() {
-  forgetInTab();
+  forgetTabLogin();
   closeSteps();
   location.reload();
 }

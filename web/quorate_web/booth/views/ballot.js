@@ -3,14 +3,18 @@
 
 import { fetchAttachments } from "../api/attachments.js";
 import { readVote } from "../form/answers.js";
+import { fillIn, readEntries } from "../form/fill.js";
 import { withdrawnFrom } from "../form/offer.js";
 import { questionFieldset } from "../form/question.js";
+import { toBase64 } from "../formats/bytes.js";
 import { ballotWeight } from "../formats/definition.js";
+import { focusAndAnnounce } from "../ui/announce.js";
 import { make, verbatim } from "../ui/dom.js";
 import { localized } from "../ui/i18n.js";
 import { prose } from "../ui/markdown.js";
-import { showStep, warnOnLeave } from "../ui/navigation.js";
+import { dropLaterSteps, showStep, warnOnLeave } from "../ui/navigation.js";
 import { caveats, comparison, headingOf, riskNotice, weightNotice } from "../ui/notices.js";
+import { Draft } from "../voter/drafts.js";
 import { backupOptions } from "./restore.js";
 import { showReview } from "./review.js";
 import { annulledNotes, earlierBallotsHint, positionLabel, setFingerprint, wayOnIfAnnulled } from "./set.js";
@@ -21,7 +25,7 @@ import { annulledNotes, earlierBallotsHint, positionLabel, setFingerprint, wayOn
  * @param {import("./login.js").Visit} visit
  * @param {number[][]} orders for each question, its choices as this voter sees them
  */
-export function showBallot(visit, orders) {
+export async function showBallot(visit, orders) {
   const { deadline, definition, voter } = visit;
   const { questions } = definition;
   const files = fetchAttachments(questions);
@@ -32,6 +36,7 @@ export function showBallot(visit, orders) {
     const restore = () => {
       withdrawn[number] = [];
       const whole = fieldset(number);
+      fillIn(whole, readEntries(shown));
       shown.replaceWith(whole);
       whole.focus();
     };
@@ -44,25 +49,32 @@ export function showBallot(visit, orders) {
     {
       autocomplete: "off", // else the browser keeps the choices with its history
       novalidate: true,
-      oninput: () => warnOnLeave(true),
+      oninput: () => {
+        warnOnLeave(true);
+        dropLaterSteps();
+      },
       onsubmit: (/** @type {SubmitEvent} */ event) => {
         event.preventDefault();
         for (const old of form.querySelectorAll(".flaw, .problem")) old.remove();
         const { vote, errors } = readVote(questions, new FormData(form), withdrawn);
         if (errors.length) showErrors(form, questions.length, errors);
-        else showReview(visit, vote);
+        else showReview(visit, vote, draft);
       },
     },
     questions.map((_, number) => fieldset(number)),
     make("button", { type: "submit" }, localized("fill.go")),
   );
+  const draft = new Draft(form, `booth ${voter.number} ${toBase64(definition.e)}`, { needsLogin: true });
+  if (await draft.restore()) warnOnLeave(true);
   const known = withdrawn.map((each) => each.length);
   deadline.watch(form, () => {
     for (const [number, question] of questions.entries()) {
       const gone = withdrawnFrom(question, deadline.withdrawn);
       if (gone.length <= known[number]) continue;
       [withdrawn[number], known[number]] = [gone, gone.length];
-      form.querySelector(`#question-${number}`)?.replaceWith(refill(fieldset(number), new FormData(form)));
+      const shorter = fieldset(number);
+      fillIn(shorter, readEntries(form));
+      form.querySelector(`#question-${number}`)?.replaceWith(shorter);
     }
   });
   const weight = ballotWeight(definition, voter);
@@ -80,26 +92,6 @@ export function showBallot(visit, orders) {
     definition.description && prose(definition.description),
     form,
   );
-}
-
-/** Enter a form's choices in a new fieldset. Ranks close up. @param {HTMLElement} fieldset @param {FormData} filled */
-function refill(fieldset, filled) {
-  const inputs = [...fieldset.querySelectorAll("input")];
-  for (const input of inputs) {
-    const values = filled.getAll(input.name);
-    if (input.type === "number" || input.type === "text") {
-      const namesakes = inputs.filter(({ name }) => name === input.name); // the rows for written names
-      input.value = String(values[namesakes.indexOf(input)] ?? "");
-    } else {
-      input.checked = values.includes(input.value);
-    }
-  }
-  fieldset.querySelector(".write-ins")?.dispatchEvent(new Event("filled"));
-  const ranked = [...fieldset.querySelectorAll("select")].filter(({ name }) => filled.get(name));
-  const ranks = ranked.map(({ name }) => Number(filled.get(name)));
-  ranked.forEach((select, at) => (select.value = String(new Set(ranks.filter((rank) => rank <= ranks[at])).size)));
-  fieldset.querySelector(".ranks, .budget")?.dispatchEvent(new Event("change"));
-  return fieldset;
 }
 
 /**
@@ -130,5 +122,5 @@ function showErrors(form, count, errors) {
     make("ul", {}, items),
   );
   form.prepend(box);
-  box.focus();
+  focusAndAnnounce(box);
 }

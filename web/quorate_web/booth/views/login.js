@@ -5,11 +5,12 @@ import { electionsOf, fetchElection, recentStatus } from "../api/election.js";
 import { logIn, logInToPlainPages, readLetter, voterIn } from "../api/login.js";
 import { ordersOf } from "../form/offer.js";
 import { fromBase64 } from "../formats/bytes.js";
+import { formatFingerprint } from "../formats/definition.js";
 import { button, field, fold, hint, paragraph, runBusy, title } from "../ui/components.js";
 import { Deadline } from "../ui/deadline.js";
 import { make, verbatim } from "../ui/dom.js";
 import { _, live, localized } from "../ui/i18n.js";
-import { showStep } from "../ui/navigation.js";
+import { notedElection, noteElection, showStep } from "../ui/navigation.js";
 import { comparison, headingOf, newLink, signInLink } from "../ui/notices.js";
 import { admit, endOtherLogins, identify } from "../ui/session.js";
 import { openBallotStore } from "../voter/ballot_store.js";
@@ -35,6 +36,7 @@ import { showStatus } from "./status.js";
  */
 
 const CODE_FIELD = Object.freeze({ autocapitalize: "characters", autocomplete: "off", spellcheck: "false", class: "code", maxlength: 100 });
+const OTHER_ELECTION = ["code-other", "election-other"];
 
 /**
  * Show the login form. After a personal link or an earlier login, it appears only if that fails.
@@ -51,6 +53,8 @@ export function showLogin({ name = "", code = "", number = "", e = "" }, chosen,
   query.delete("adding");
   if ((isPersonal && code) || isAdded) history.replaceState(null, "", location.pathname + `?${query}`.replace(/\?$/, ""));
 
+  const hasLostLogin = notedElection() !== undefined;
+  if (isPersonal && code) noteElection(e); // a reload during the login no longer finds the link's code
   const submit = make("button", { type: "submit" }, localized("enter.go"));
   const typed = () => {
     const fields = /** @type {any} */ (Object.fromEntries(new FormData(form)));
@@ -63,6 +67,10 @@ export function showLogin({ name = "", code = "", number = "", e = "" }, chosen,
     }
   };
   const attempt = () => runBusy(submit, () => begin(typed(), chosen, isRemembered && typed().code === code));
+  // The voter has not given this code, so they need no error if it is another election's.
+  const resume = () => begin(typed(), chosen, true).catch((error) => {
+    if (!OTHER_ELECTION.includes(error?.code)) throw error;
+  });
   const form = make(
     "form",
     {
@@ -86,6 +94,7 @@ export function showLogin({ name = "", code = "", number = "", e = "" }, chosen,
   const content = [
     title("enter.title"),
     isAdded && make("p", { class: "note" }, live(() => _("The other person can now open their link, or enter their code. You all stay logged in, and can vote for each other until somebody logs out."))),
+    hasLostLogin && make("p", { class: "note lost" }, live(() => _("You are not logged in. Open the link in your invitation again, or enter your code."))),
     isPersonal && !code && paragraph("enter.link-incomplete"),
     signInLink(chosen),
     form,
@@ -98,7 +107,8 @@ export function showLogin({ name = "", code = "", number = "", e = "" }, chosen,
   }
   // A login uses nothing up, so a mail scanner that follows the link does no harm.
   showStep(make("h1", {}, live(() => _("One moment …"))));
-  attempt().then(() => isLoggedIn() || showStep(...content));
+  const tried = hasLostLogin ? runBusy(submit, resume) : attempt();
+  tried.then(() => isLoggedIn() || showStep(...content));
 }
 
 /**
@@ -124,6 +134,8 @@ async function begin(typed, chosen, isRemembered) {
   const { displayName, letter: { name } } = voter;
   await rememberBoothLogin({ ...typed, name }, displayName);
   identify({ name, displayName, number: elections[0].entry?.number ?? voter.number }, others, isRemembered);
+  const onlyElection = elections.length === 1 ? formatFingerprint(fromBase64(elections[0].e)) : "";
+  noteElection(mine?.printed ?? onlyElection);
   await show();
 }
 

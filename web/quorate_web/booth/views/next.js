@@ -38,10 +38,22 @@ export const setLoggedIn = (voter) => void (loggedIn = voter);
 export async function openPlainPage(event) {
   if (!loggedIn || event.ctrlKey || event.metaKey || event.shiftKey) return;
   event.preventDefault();
-  const { href } = /** @type {HTMLAnchorElement} */ (event.currentTarget);
+  const { href, target } = /** @type {HTMLAnchorElement} */ (event.currentTarget);
+  const tab = target === "_blank" ? openEmptyTab() : window;
   await leaving;
   await logInToPlainPages(loggedIn).catch(() => {}); // then that page asks for the code
-  location.assign(href);
+  tab?.location.assign(href);
+}
+
+/** Return a new tab, or null. Browsers allow one only during the click, and copy this tab's storage to it. */
+function openEmptyTab() {
+  const tab = window.open();
+  try {
+    tab?.sessionStorage.clear();
+  } catch {
+    // Blocked storage has no entries.
+  }
+  return tab;
 }
 
 /**

@@ -11,10 +11,12 @@
  */
 
 import { fromBase64, fromUtf8, toBase64, utf8 } from "../formats/bytes.js";
+import { forgetDrafts } from "./drafts.js";
 import { readEntry, removeEntry, shiftEntries, writeEntry } from "./storage.js";
+import { forgetTabKey, renewTabKey, TAB_LOGIN_S, tabKey } from "./tab_key.js";
 
 const NAME = "quorate-login";
-const TAB_LOGIN_S = 3600; // as long as a login to the plain pages
+const LEFT = "quorate-left";
 const BOOTH_LOGINS = "quorate-booth";
 const SEVERAL = "quorate-several";
 const [MAX_LOGINS, ADDING_S] = [4, 600]; // as in session.py
@@ -84,31 +86,59 @@ export async function rememberBoothLogin(letter, displayName) {
   const logins = [{ letter, displayName, until: Date.now() + TAB_LOGIN_S * 1000 }, ...others].slice(0, MAX_LOGINS);
   await rememberInTab(letter);
   const key = tabKey();
-  if (key) await writeEntry(BOOTH_LOGINS, fromBase64(key), utf8(JSON.stringify(logins)));
+  if (key) await writeEntry(BOOTH_LOGINS, key, utf8(JSON.stringify(logins)));
 }
 
 /** Return the logins to the booth that have not ended, the latest first. @returns {Promise<BoothLogin[]>} */
 export async function boothLogins() {
   const key = tabKey();
-  const entry = key && (await readEntry(BOOTH_LOGINS, fromBase64(key)));
+  const entry = key && (await readEntry(BOOTH_LOGINS, key));
   return entry ? JSON.parse(fromUtf8(entry)).filter((/** @type {BoothLogin} */ each) => each.until > Date.now()) : [];
 }
 
 /** Let this tab log in with a letter when it is reloaded. @param {BoothLogin["letter"]} letter */
 export async function rememberInTab(letter) {
-  const key = tabKey() ?? newStorageKey();
-  setTabKey(key, TAB_LOGIN_S);
-  await writeEntry(NAME, fromBase64(key), utf8(JSON.stringify(letter)), "sessionStorage");
+  await writeEntry(NAME, renewTabKey(), utf8(JSON.stringify(letter)), "sessionStorage");
 }
 
 /** Return what `rememberInTab` has kept, or null. @returns {Promise<Record<string, string> | null>} */
 export async function recallInTab() {
   const key = tabKey();
-  const entry = key && (await readEntry(NAME, fromBase64(key), "sessionStorage"));
+  const entry = key && (await readEntry(NAME, key, "sessionStorage"));
   return entry ? JSON.parse(fromUtf8(entry)) : null;
 }
 
-export const forgetInTab = () => removeEntry(NAME, "sessionStorage");
+/** End this tab's login. Its unsent answers may go on under the voter's login to the plain pages. */
+export function forgetTabLogin() {
+  removeEntry(NAME, "sessionStorage");
+  removeEntry(LEFT, "sessionStorage");
+}
+
+/** End this tab's login, and its unsent answers. */
+export function forgetInTab() {
+  forgetTabLogin();
+  forgetDrafts();
+}
+
+/** Note that the page with this tab's login is left. A page that the browser discards never gets here. */
+export function noteLeaving() {
+  try {
+    if (sessionStorage.getItem(NAME)) sessionStorage.setItem(LEFT, "1");
+  } catch {
+    removeEntry(NAME, "sessionStorage"); // without the note, the login must not stay either
+  }
+}
+
+/** Return whether `noteLeaving` has run since the last call. */
+export function takeLeavingNote() {
+  try {
+    const hasLeft = sessionStorage.getItem(LEFT) !== null;
+    sessionStorage.removeItem(LEFT);
+    return hasLeft;
+  } catch {
+    return true; // storage is blocked
+  }
+}
 
 /** Forget every code in this browser. Other tabs, open or closed, lose the key to theirs. */
 export function forgetCode() {
@@ -119,7 +149,7 @@ export function forgetCode() {
 export function forgetBoothLogins() {
   removeEntry(BOOTH_LOGINS);
   forgetInTab();
-  setTabKey("", 0);
+  forgetTabKey();
 }
 
 /** Return whether a voter has chosen "Add another person": see rule 5 in session.py. */
@@ -146,14 +176,6 @@ export function forgetLogins() {
   removeEntry(SEVERAL);
   removeEntry("quorate-instructions", "sessionStorage"); // of meeting-instructions.js
   setAdding(false);
-}
-
-const tabKey = () => /(?:^|; )booth=([\w-]{42}[AEIMQUYcgkosw048])(?:;|$)/.exec(document.cookie)?.[1];
-
-/** @param {string} key @param {number} lifetimeS */
-function setTabKey(key, lifetimeS) {
-  const secure = location.protocol === "https:" ? "; secure" : "";
-  document.cookie = `booth=${key}; path=/; max-age=${lifetimeS}; samesite=lax${secure}`;
 }
 
 export const isDeviceShared = () => isShared;

@@ -43,7 +43,7 @@ def member_view(view: _View) -> Endpoint:
             return ctx.ask_for_own_code(meeting=meeting_name(ctx))
         if is_script:
             return JSONResponse({"outcome": "INVALID_TOKEN"}, 403)
-        return redirect("/", meeting=meeting_name(ctx))
+        return redirect("/", meeting=meeting_name(ctx), lost="1")
 
     return cross_origin(page(with_session))
 

@@ -185,7 +185,7 @@ export const EN = {
   "refused.wait-owner": "{name} must first have time to object that the key is not lost. Come back on {until}.",
   "refused.wait-helpers": "To open for {name}, you need shares from other trustees. So far you have {count} of {needed}.",
   "refused.browser": "This browser lacks the cryptography that the page needs. Use Chrome or Edge 103, Firefox 115, Safari 16 or newer.",
-  "refused.storage": "This browser does not let the page store anything. Allow site data, free some space, or use another browser.",
+  "refused.storage": "This browser does not let the page store anything. On an iPhone, iPad or Mac, turn off Lockdown Mode for this site. Otherwise allow site data, free some space, or use another browser.",
   "refused.library": "This browser needs an extra file for its cryptography, and the server did not send it. Nothing is lost. Check your connection. If this message stays, tell the people who hold the vote.",
   "refused.offline": "The server does not answer. Nothing is lost. Check your connection, and try again.",
   "refused.broken": "Something unexpected went wrong. Load the page again. If that does not help, tell the election officer.",
