@@ -80,7 +80,7 @@ test-stories: .venv/ready  ## the lifecycle's written stories
 test-release: .venv/ready  ## released programs and their data
 	@$(POOL) $(SUITE) tests/release
 
-test-browser: .venv/ready  ## the pages in Chromium and Firefox
+test-browser: .venv/ready  ## the pages in Chromium, WebKit and Firefox
 	@$(POOL) $(SUITE) tests/browser
 
 test-cluster: .venv/ready  ## real nodes, commands and desks

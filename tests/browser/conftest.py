@@ -9,8 +9,10 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Browser, Page, expect, sync_playwright
 
+from support.browsers import webdriver
 from support.browsers.booth import Booth, serving
 from support.browsers.firefox import Firefox, firefox
+from support.pages import ballots
 from support.pages.chromium import FULL_BROWSER, HEADLESS_SHELL, launch_options
 from support.pages.fixtures import council, https_council
 from support.pages.pictures import FOLDER
@@ -64,6 +66,19 @@ def firefox_tab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Firefox]:
         pytest.skip("needs Firefox: Debian's package firefox-esr")
     with firefox(FIREFOX, tmp_path_factory.mktemp("firefox")) as tab:
         yield tab
+
+
+@pytest.fixture(scope="module")
+def webkit(tmp_path_factory: pytest.TempPathFactory) -> Iterator[webdriver.Phone]:
+    """Debian's WebKit. A file's tests share its cookies, as members share a phone."""
+    with webdriver.webkit(tmp_path_factory.mktemp("webkit")) as phone:
+        yield phone
+
+
+@pytest.fixture(scope="module")
+def webmail() -> Iterator[str]:
+    with ballots.webmail() as address:
+        yield address
 
 
 @pytest.fixture(

@@ -106,3 +106,45 @@ def test_no_page_for_nominations_keeps_anybody_out(chromium, desk_link, mail_ser
         desk.press(f"a:has-text('{link}')")
         check(desk, link)
     assert not desk.complaints + phone.complaints
+
+
+def test_a_name_and_a_statement_survive_a_reload_and_back_in_webkit(
+    chromium, webkit, desk_link, mail_server
+):
+    desk = Window(chromium, desk_link.partition("/#")[0], viewport=DESKTOP)
+    desk.page.goto(desk_link)
+    desk.page.wait_for_selector(".sidebar nav")
+    send_call(desk)
+
+    def open_call(address):
+        [mail, *_] = eventually(lambda: mail_server.to(address), "the call has arrived")
+        webkit.driver.get(re.search(r"http\S+", text_of(mail))[0])
+
+    def has(field, text):
+        script = "return document.querySelector(arguments[0]).value === arguments[1]"
+        webkit.wait_for(script, field, text)
+
+    open_call("ann@example.org")
+    webkit.type("#written", "Otto Post")
+    webkit.move("reload")
+    has("#written", "Otto Post")
+    open_call("ben@example.org")
+    webkit.sees("Ben Bold")
+    has("#written", "")
+    webkit.move("back")
+    has("#written", "Otto Post")
+    webkit.press("Nominate this person")
+    webkit.sees("We have your nomination")
+    has("#written", "")
+
+    webkit.press("Nominate myself")
+    webkit.type("#statement", "I sail.")
+    webkit.press("Deutsch")
+    webkit.sees("Ihre Kandidatur")
+    has("#statement", "I sail.")
+    webkit.press("English")
+    webkit.press("Back to the nominations")
+    webkit.press("Change my entry")
+    has("#statement", "I sail.")
+    webkit.press("Save and see the preview")
+    webkit.sees("I sail.")

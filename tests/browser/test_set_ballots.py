@@ -1,22 +1,19 @@
 """A member with one code casts all their ballots of a set of elections, on a phone."""
 
-from itertools import count
 from urllib.parse import urlencode
 
 import pytest
 from playwright.sync_api import expect
 
-from quorate_office.elections import corrections, manage
+from quorate_office.elections import corrections
 from quorate_office.roll.links import checking_link
-from quorate_office.sealed import key_holder
 from quorate_office.sign_in import ballots as sign_in
-from quorate_office.votes.lookup import look_up
 from quorate_proto.signing.codes import derive_part_code
-from quorate_proto.signing.encoding import to_base64
 from quorate_record.formats.definition import format_fingerprint
-from support.clubs.districts import KINDS, MEMBERS, PASSPHRASE, USUAL, Union, part_names
+from support.clubs.districts import KINDS, MEMBERS, USUAL, Union, part_names
 from support.clubs.electorates import HELD, PLAIN
 from support.pages.accessibility import barriers
+from support.pages.congress import Congress
 from support.pages.council import Council
 from support.pages.https import DOMAIN
 from support.pages.window import Window
@@ -25,55 +22,6 @@ pytestmark = [pytest.mark.cluster, pytest.mark.long]
 extended = pytest.mark.extended
 both_kinds = pytest.mark.parametrize("kind", KINDS.values(), ids=KINDS)
 ALL_CAST = "All your ballots are cast"
-_serials = count()
-
-
-class Congress:
-    """An announced set. The union's client lives in the council's thread."""
-
-    def __init__(self, council, union, kind, settings=USUAL):
-        self.council = council
-        self.union = union
-        self.kind = kind
-        self.name = f"Congress {next(_serials)}"
-        self.common, self.north, self.south = part_names(self.name)
-        self.do(union.announce, self.name, kind, settings)
-
-    def do(self, step, *arguments, **options):
-        return self.council.office(lambda _: step(*arguments, **options))
-
-    def code(self, member):
-        return self.do(self.union.code_of, self.name, member)
-
-    def link(self, member):
-        fields = {"name": member, "code": self.code(member)}
-        if self.kind == PLAIN:
-            return f"/?link=1&{urlencode({'next': self.name})}#{urlencode(fields)}"
-        terms = self.do(self.union.client.find_set, self.name).terms
-        return f"/booth/?link=1#{urlencode(fields | {'e': format_fingerprint(terms.hash)})}"
-
-    def look_up(self, name):
-        return self.do(look_up, self.union.client, name)
-
-    def annul(self, part):
-        union = self.union
-        self.do(manage.annul, union.client, union.folder, self.look_up(part), "A name was missing.")
-
-    def count(self):
-        client = self.union.client
-        self.do(manage.close, client, self.look_up(self.name))
-        if self.kind == HELD:
-            arguments = (client, self.union.folder, self.look_up(self.name), PASSPHRASE)
-            self.do(key_holder.open_and_publish, *arguments, never_opened=False)
-
-    def page_link(self, path):
-        """Return the address of a page for members, with its token."""
-        token = to_base64(self.do(self.union.client.get_read_token, self.name))
-        return f"{path}?{urlencode({'name': self.name})}#t={token}"
-
-    def cast_counts(self):
-        election_set = self.do(self.union.client.find_set, self.name, as_officer=True)
-        return [part.turnout.voted for part in election_set.parts]
 
 
 @pytest.fixture(scope="module")

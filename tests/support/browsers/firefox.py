@@ -57,15 +57,16 @@ class Firefox:
 
 
 @contextmanager
-def firefox(program: str, profile: Path) -> Generator[Firefox]:
-    """Run Firefox headless, and yield a tab. `profile` is an empty folder."""
+def firefox(program: str, profile: Path, *, is_headless: bool = True) -> Generator[Firefox]:
+    """Run Firefox, and yield a tab. `profile` is an empty folder."""
     server_file = profile / "WebDriverBiDiServer.json"
 
     def has_written_address() -> bool:
         return server_file.exists() and "}" in server_file.read_text()
 
+    flags = ["--headless"] if is_headless else []
     with subprocess.Popen(
-        [program, "--headless", "--remote-debugging-port=0", "--profile", str(profile)],
+        [program, *flags, "--remote-debugging-port=0", "--profile", str(profile)],
         stdout=subprocess.DEVNULL,
         stderr=subprocess.DEVNULL,
         env=os.environ | {"HOME": str(profile)},

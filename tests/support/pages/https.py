@@ -16,6 +16,8 @@ ONE_SITE = (f"one.{DOMAIN}", f"two.{DOMAIN}", f"three.{DOMAIN}")
 """Names below `DOMAIN`, which can be their `cookie_domain`."""
 THREE_SITES = ("vote.club.test", "vote.partner.test", "vote.hoster.test")
 """Names that browsers treat as unrelated sites."""
+LOCALHOST = ("localhost",) * 3
+"""For WebKit, which cannot be told that other names lead to this machine."""
 CHROMIUM_ARGS = ("--host-resolver-rules=MAP *.test 127.0.0.1", "--no-proxy-server")
 
 
