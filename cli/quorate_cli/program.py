@@ -30,7 +30,6 @@ from quorate_cli.output.outcomes import CommandInterrupted, Rejected, RetryableE
 from quorate_cli.streams import INTERRUPTED
 from quorate_cli.usage_errors import reword_usage_error
 from quorate_client import LocalError, NotDone, QuorateError, Unknown, UsageError
-from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.refusal import Refused
 
 DEBUG_VARIABLE = "QUORATE_DEBUG"
@@ -104,6 +103,8 @@ def _report(error: QuorateError, args: list[str]) -> int:
 
 def _outcome_name(error: QuorateError) -> str | None:
     """Return the field `outcome` of an error in JSON."""
+    from quorate_office.meetings.refusals import MeetingRefused  # noqa: PLC0415 - only errors do
+
     match error:
         case Unknown():
             return "indefinite"

@@ -5,15 +5,13 @@ audit needs only the `PartList`.
 """
 
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, NamedTuple, Self
+from typing import NamedTuple, Self
 
 from quorate_proto.signing.confusables import MAX_NAME_BYTES
 from quorate_proto.signing.electorate import ID_BYTES
 from quorate_proto.signing.encoding import FieldReader, from_json, to_base64, to_json
 from quorate_record.formats.definition import HASH_BYTES, MAX_TITLE_BYTES, PUBLIC_KEY_BYTES
-
-if TYPE_CHECKING:
-    from quorate_record.formats.part_list import PartList
+from quorate_record.formats.part_list import PartList
 
 MAX_PARTS = 50
 MAX_BALLOTS_PER_MEMBER = 4
@@ -58,10 +56,8 @@ class SetTerms:
         return bool(self.signing_key)
 
     @property
-    def part_list(self) -> "PartList":
+    def part_list(self) -> PartList:
         """What an auditor needs beside the parts' records."""
-        from quorate_record.formats.part_list import PartList  # noqa: PLC0415 - few commands do
-
         return PartList(tuple(part.definition_hash for part in self.parts))
 
     @property

@@ -22,6 +22,7 @@ from quorate_client.files.output import BALLOTS, RESULT, check_output, write_out
 from quorate_counting.display import visible
 from quorate_counting.publishing.data_export import write_json
 from quorate_counting.publishing.publication import Publication
+from quorate_office.refusal import describe_awaited_paper
 from quorate_office.results.fetching import fetch_publication
 from quorate_office.results.files import write_result
 from quorate_office.votes.lookup import look_up_or_none
@@ -116,8 +117,6 @@ def result(  # noqa: PLR0913 - as many ways to write it
 
 def _publication(client: Client, part: Election, form: Format, *, wait: bool) -> Publication:
     if wait and part.paper.awaited:
-        from quorate_office.refusal import describe_awaited_paper  # noqa: PLC0415 - seldom
-
         console.print_note(f"note: {describe_awaited_paper(part.paper)}")
     results = client.wait_results(part.name) if wait else client.get_results(part.name)
     require_available(results)
