@@ -86,7 +86,6 @@ __all__ = [
     "mark_for_sharing",
     "mark_if_new",
     "migrate_for_desk",
-    "new_handover",
     "nodes_are_elsewhere",
     "put_into_service",
     "recover_handover",
@@ -284,11 +283,6 @@ def mark_for_sharing(folder: Path) -> None:
 def handover(folder: Path) -> bytes:
     """Return the file with which another desk joins. It has the office key."""
     return _require_key(folder).written()
-
-
-def new_handover() -> bytes:
-    """Return the file of a new office key. As `office.key`, it founds the office or joins it."""
-    return OfficeKey.generate().written()
 
 
 def recover_handover(recovery_key: bytes, identities: Sequence[age.Identity]) -> bytes:

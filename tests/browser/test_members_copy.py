@@ -12,7 +12,7 @@ from quorate_record import evidence
 from quorate_record.audit.audit import audit
 from quorate_record.audit.report import as_json
 from quorate_record.evidence import verify_evidence
-from quorate_record.formats import archive, members_copy
+from quorate_record.formats import archive
 from quorate_record.formats.definition import Definition
 from quorate_record.formats.tally import Outcome
 from quorate_record.voters.verify import complaint
@@ -20,6 +20,7 @@ from support.browsers.booth import Booth
 from support.forgery.tampering import packed
 from support.sealed import written_in
 from support.sealed.insiders import FORGERIES, counts, forge
+from support.sealed.members_copy import members_copy_of
 from support.sealed.rare_weights import (
     ANNULS_REVIEW,
     ballot_file,
@@ -74,7 +75,7 @@ def audit_with_both(booth: Booth, files: dict[str, bytes]) -> dict[str, Any]:
 
 
 def audit_copy(booth: Booth, record: bytes) -> dict[str, Any]:
-    return audit_with_both(booth, members_copy.of_files(archive.read(record)))
+    return audit_with_both(booth, members_copy_of(archive.read(record)))
 
 
 def check(booth: Booth, election, name: str, files=None, **page: str) -> dict[str, Any]:
@@ -98,7 +99,7 @@ def test_copy_of_a_test_vector_has_the_results_of_the_full_record(booth: Booth, 
         return
     assert (in_browser["codes"], in_browser["recounted"]) == ([], False)
     assert in_browser["results"] == booth.run(AUDIT, record=full)["results"]
-    doubts = booth.run(OF_OUTCOME_IN_BROWSER, record=pack(members_copy.of_files(record.files)))
+    doubts = booth.run(OF_OUTCOME_IN_BROWSER, record=pack(members_copy_of(record.files)))
     assert doubts == {field: as_json(report)[field] for field in OF_OUTCOME}
 
 
@@ -173,7 +174,7 @@ def test_only_a_rare_one_of_several_weights_allows_hashes(booth: Booth, holders,
 
 def test_a_list_beside_hashes_and_hashes_of_an_earlier_layer_are_refused(booth: Booth):
     full = archive.read(forge({}))
-    copy = members_copy.of_files(full)
+    copy = members_copy_of(full)
     last_list = archive.list_name(3, 1)
     for stray in ({last_list: full[last_list]}, {archive.hashes_name(2, 1): b""}):
         in_browser = audit_with_both(booth, copy | stray)

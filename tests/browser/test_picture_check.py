@@ -68,7 +68,7 @@ ODD_NAMES = ["A\u202eB", "<b>1\n2", "\\u0041  é"]
 PUBLICATIONS = {name: published(example) for name, example in EXAMPLES.items()} | {
     "all at once": published(*EXAMPLES.values()),
     "casting vote": published(EXAMPLES["tied"], casting_votes={"q0": True}),
-    "undecided": published(EXAMPLES["withdrawn"]).withholding(Headcount(90, 90)),
+    "undecided": published(EXAMPLES["withdrawn"]).doubting(Doubts(withheld=Headcount(90, 90))),
     "no abstention": published(counted("motion", {"0": 2, "1": 1}, choices=["Aye", "Nay"])),
     "odd names": published(counted("plurality", {"0": 2, "1": 1}, choices=ODD_NAMES)),
     "cumulative": published(counted("cumulative", {"1110": 7, "0003": 3}, seats=3)),

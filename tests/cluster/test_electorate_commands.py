@@ -33,7 +33,7 @@ from quorate_office.roll.credentials import codes_in
 from quorate_office.roll.csv_import import ListOptions
 from quorate_office.roll.electorates.announced import Electorate
 from quorate_office.roll.electorates.secret import stored_ids
-from quorate_office.roll.electorates.writing import create
+from quorate_office.roll.electorates.writing import Rules, write
 from quorate_office.roll.import_choices import ImportChoices
 from quorate_office.roll.importing import MemberList, apply_import, preview_import
 from quorate_office.roll.renewal import replace_unused_codes
@@ -243,7 +243,8 @@ def test_a_meeting_follows_the_member_list(client):
     ada, ben, cyn, *_ = club(client, "hall")
     codes = codes_in(HERE)
     terms = MeetingTerms(b"h" * 16, "Hall", ("hall",), max_proxies=1, codes="election")
-    create(client, codes, terms.meeting_id, terms.groups, "election", is_meeting=True)
+    rules = Rules(groups=terms.groups, kind="election", is_meeting=True)
+    write(client, codes, terms.meeting_id, rules, rules.candidates(client, codes))
     assert client.put_meeting("hall", terms)
     hall = Electorate.of(client, codes, "hall")
     holder, giver = hall.entry(ada).number, hall.entry(ben).number

@@ -27,7 +27,7 @@ from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.record_pb2 import FetchRecordRequest
 from quorate_proto.v1.record_pb2_grpc import RecordServiceStub
 from quorate_record.audit.audit import audit
-from quorate_record.formats import archive, members_copy
+from quorate_record.formats import archive
 from quorate_record.formats.definition import format_fingerprint
 from support.clubs.districts import MEMBERS, PASSPHRASE, USUAL, Union
 from support.clubs.electorates import HELD, announce
@@ -35,6 +35,7 @@ from support.nodes.cluster import LocalCluster
 from support.pages.scriptless_officer import officer_at_desk
 from support.processes.cli_user import Desk
 from support.sealed.hall import Hall, enroll
+from support.sealed.members_copy import members_copy_of
 from support.sealed.on_nodes import final_record, set_peers
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
@@ -148,7 +149,7 @@ def test_member_gets_hashes_and_only_an_officer_gets_the_votes(club, kind):
     assert b'"tracker":' not in copy
     assert b'"tracker":' in full
     assert copy == download_record(club.client, election_hash)
-    assert archive.read(copy) == members_copy.of_files(archive.read(full))
+    assert archive.read(copy) == members_copy_of(archive.read(full))
     reports = [audit(archive.read(content), e=election_hash)[0] for content in (copy, full)]
     assert [(report.findings, report.is_recounted) for report in reports] == [
         ([], False),

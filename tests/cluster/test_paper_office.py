@@ -14,7 +14,7 @@ from quorate_office import sharing
 from quorate_office.mail import Kind, Mailer, Request
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
-from quorate_office.paper import Poll, counting, marking, notices, sheet
+from quorate_office.paper import Poll, counting, marking, notices
 from quorate_office.refusal import Refused
 from quorate_office.results.tellers import tellers_of
 from quorate_record.offline_votes import SALT_BYTES, PaperStack
@@ -26,6 +26,7 @@ from support.clubs.single_mail import follow_up_paper
 from support.nodes.cluster import LocalCluster
 from support.pages.scriptless_officer import officer_at_desk
 from support.processes.cli_user import Desk
+from support.samples.paper_polls import read_sheet
 from support.samples.workbooks import xlsx
 from support.services.mail_server import MailServer, text_of
 
@@ -192,14 +193,14 @@ def test_a_sheet_has_names_numbers_or_a_column_for_each_choice(client):
     poll = club.mark_and_close(client, "sheet", ADA, BEN)
 
     def read(text):
-        return [it[:2] for it in sheet.read_sheet(poll, text.encode(), "a.csv").papers]
+        return [it[:2] for it in read_sheet(poll, text.encode(), "a.csv").papers]
 
     wanted = [(b"[[0,2],[[2],[0]],[5,-1],[2,0]]", 1), (b"[0,[],[],[]]", 1)]
     assert read("board,chair,trip,cook\n1 3,2 - 1,5 -,3 1\n/,,-,blank\n") == wanted
     assert read('Board,Chair,Trip,Cook\n"cy; Ann",Flo > Dan,5 -,3 1\nspoilt,,,\n') == wanted
     header = ["No.", "Ann", "Bo", "Cy", "chair: Dan", "Eve", "Flo", "Lake", "Hills", "Hal", "Ida"]
     rows = [["Papers"], header, [1, "x", "", 1, 2, "", 1, 5, "", "good", "Poor"], [2, "spoilt"]]
-    assert [it[:2] for it in sheet.read_sheet(poll, xlsx({"a": rows}), "a.xlsx").papers] == wanted
+    assert [it[:2] for it in read_sheet(poll, xlsx({"a": rows}), "a.xlsx").papers] == wanted
     for text, problem in {
         "board,chair,trip\n1,,\n": "line 1: cook needs",
         "board,chair,trip,cook,name\n1,,,,Ada\n": "must have no names",

@@ -13,7 +13,7 @@ from quorate_client.keys import write_key_files
 from quorate_client.pool import POOL
 from quorate_office.accounts.store import AccountStore
 from quorate_office.organisation.mail_account import MailAccount
-from quorate_office.organisation.settings import Organisation, load_password, save_password
+from quorate_office.organisation.settings import Organisation, load_password
 from quorate_office.relay.officer import TrusteeRelay
 from quorate_office.roll.credentials import CodeList
 from quorate_office.sealed.setup_folder import SetupFolder
@@ -25,6 +25,7 @@ from quorate_web.desk.state import DeskSite
 from quorate_web.server.cluster import ClusterClient
 from quorate_web.server.rendering import Renderer
 from quorate_web.server.settings import Settings
+from support.clubs.settings import save_password
 from support.nodes.cluster import LocalCluster, eventually
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]

@@ -33,6 +33,7 @@ from quorate_office.sealed.kept_passphrases import draw_passphrase, kept_passphr
 from quorate_office.store import database
 from quorate_office.store.database import Store
 from quorate_office.store.replication import connection, leases, rows
+from quorate_office.store.replication.office_key import OfficeKey
 from quorate_office.store.schema import TABLES
 from quorate_office.store.schema.table import Holds
 from quorate_proto.v1.store_pb2 import Branding
@@ -421,7 +422,7 @@ def test_share_and_join_refuse_a_folder_or_cluster_whose_data_would_be_lost(
         "join-not-empty": lambda: sharing.join(other, cluster.folder, sharing.handover(a)),
         "handover-invalid": lambda: sharing.join(tmp_path / "new", cluster.folder, b"[]"),
         "store-foreign": lambda: sharing.join(
-            tmp_path / "new", cluster.folder, sharing.new_handover()
+            tmp_path / "new", cluster.folder, OfficeKey.generate().written()
         ),
     }
     for code, attempt in attempts.items():

@@ -20,7 +20,7 @@ from quorate_office.roll import members
 from quorate_office.roll.accounts import set_account
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates.announced import Electorate, Replaced
-from quorate_office.roll.electorates.writing import create
+from quorate_office.roll.electorates.writing import Rules, write
 from quorate_office.sign_in import Reason, attempts, pins
 from quorate_office.sign_in.delivery import Deliverer, NoLink
 from quorate_office.sign_in.identity import Identity
@@ -205,7 +205,8 @@ def test_every_kind_of_ballot_gets_its_mailed_link(office):
     office.announce("lasting", settings='codes = "lasting"')
     office.announce("roll", settings="")
     terms = MeetingTerms(b"h" * 16, "Hall", ("members",), codes="election")
-    create(client, codes, terms.meeting_id, terms.groups, "election", is_meeting=True)
+    rules = Rules(groups=terms.groups, kind="election", is_meeting=True)
+    write(client, codes, terms.meeting_id, rules, rules.candidates(client, codes))
     assert client.put_meeting("hall", terms)
     names, mailed, delivered = ("council", "secret", "lasting", "roll", "hall"), {}, []
     for name in names:

@@ -16,10 +16,11 @@ import httpx2
 import pytest
 
 from quorate_office.accounts.portal import portal_address
-from quorate_office.organisation.settings import Organisation, store_logo
+from quorate_office.organisation.settings import Organisation
 from quorate_operations.processes.process_table import running_nodes, running_web_servers
 from quorate_operations.supervisor import shut_down
 from quorate_operations.workspace import PORT_COUNT
+from support.clubs.settings import store_logo
 from support.nodes.cluster import TIMEOUT_S, eventually, free_ports
 from support.processes import programs
 from support.services.off_site import PASSWORD, webdav_server

@@ -13,8 +13,7 @@ from quorate_counting.naming import read_answer
 from quorate_office.election_toml import parse_draft_table
 from quorate_office.paper import typed
 from quorate_office.paper.counting import answers_of
-from quorate_office.paper.sheet import read_sheet
-from support.samples.paper_polls import poll_of
+from support.samples.paper_polls import poll_of, read_sheet
 
 KEYS = ("yes", "no", "abstain")
 STANDARD = {"yes": "Yes", "no": "No", "abstain": "Abstain"}

@@ -12,10 +12,9 @@ from hypothesis import strategies as st
 from quorate_client import LocalError
 from quorate_counting.formats import BallotFileError, CountOptions
 from quorate_counting.formats.workbook_child import dump_sheets
-from quorate_office.paper.sheet import read_sheet
 from quorate_office.roll.csv_import import ListOptions, read_member_list
 from support.samples.ballot_files import read
-from support.samples.paper_polls import asking, poll_of
+from support.samples.paper_polls import asking, poll_of, read_sheet
 from support.samples.workbooks import xlsx
 
 pytestmark = pytest.mark.long

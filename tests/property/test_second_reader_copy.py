@@ -8,13 +8,14 @@ import pytest
 from quorate_record.audit.audit import audit
 from quorate_record.crypto.onion import LayerOutput
 from quorate_record.evidence import LayerEvidence, verify_evidence
-from quorate_record.formats import archive, members_copy
+from quorate_record.formats import archive
 from support import second_reader, trust
 from support.forgery.forging import record
 from support.forgery.tampering import packed
 from support.sealed import electorates, paper, written_in
 from support.sealed.election import SealedElection
 from support.sealed.insiders import ALLOWED, FORGERIES, counts, forge, sets
+from support.sealed.members_copy import members_copy_of
 from support.sealed.people import seed
 from support.second_reader.basis import b64, jcs, sha, tag
 from support.trust import members_copy as vectors
@@ -53,7 +54,7 @@ def pack(files):
 def copy_of(full):
     """Return the record with hashes in its last layer, whether or not it may have them."""
     files = archive.read(full)
-    return pack(members_copy.of_files(files)) if archive.layers_in(files) else full
+    return pack(members_copy_of(files)) if archive.layers_in(files) else full
 
 
 def flaw_of(written):
@@ -200,7 +201,7 @@ def folded(hashes):
 @pytest.mark.parametrize("alter", [lambda hashes: hashes[32:], folded], ids=["missing", "folded"])
 def test_altered_hashes_are_refused_and_convict_nobody(alter):
     election = hold(lambda _: {}, trustees=1)
-    files = members_copy.of_files(election.files())
+    files = members_copy_of(election.files())
     name = archive.hashes_name(1, 3)
     written = pack(files | {name: alter(files[name])})
     assert flaw_of(written) == "hashes that are not intact"

@@ -6,10 +6,11 @@ import pytest
 
 from quorate_client import Client
 from quorate_common.data_format import DataFormat
-from quorate_record.formats import archive, members_copy
+from quorate_record.formats import archive
 from release.user import User
 from support.nodes.cluster import LocalCluster, eventually
 from support.processes.former_program import FormerProgram, why_not
+from support.sealed.members_copy import members_copy_of
 
 RELEASE = "10084880"
 NOT_ALLOWED = 7
@@ -75,7 +76,7 @@ def test_members_get_the_votes_while_the_upgrade_is_held_and_hashes_afterwards(t
 
         today.run("upgrade", "release", "cluster")
         eventually(lambda: client.get_roll_head().data_format > DataFormat.V9, "format 10 begins")
-        assert archive.read(fetch(today)) == members_copy.of_files(archive.read(released))
+        assert archive.read(fetch(today)) == members_copy_of(archive.read(released))
         assert fetch(today, "--full") == released
         refusal = former.run("record", "fetch", "roof", status=NOT_ALLOWED)
         assert "upgrade to Quorate 0.8" in refusal.stderr

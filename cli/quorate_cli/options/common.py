@@ -308,7 +308,6 @@ def request_id(value: str | None) -> bytes | None:
 
 NameArgument = Annotated[str, name_argument("NAME", "The election's name.")]
 VoterArgument = Annotated[str, name_argument("NAME", "The voter's name.")]
-AsOption = Annotated[str, name_option("--as", "VOTER", "Your name on the roll.")]
 KeyOption = Annotated[Path, file_option("--key", "Your private key file, from `quorate key new`.")]
 RequestIdOption = Annotated[
     str | None,

@@ -321,8 +321,8 @@ def _first_names(names: Sequence[str], most: int = _MAX_NAMES_LISTED) -> str:
     return f"{text} and {hidden:,} more" if hidden > 0 else text
 
 
-def print_skipped(what: str, others: Mapping[str, Sequence[str]], only: Sequence[str] = ()) -> None:
-    """Note who gets no letter or mail, by reason. With `only`, mention no other voters."""
+def print_skipped(what: str, others: Mapping[str, Sequence[str]]) -> None:
+    """Note who gets no letter or mail, by reason."""
     for reason, names in others.items():
-        if relevant := [name for name in names if not only or name in only]:
-            console.print_note(f"no {what} for {_first_names(relevant)}: {reason}")
+        if names:
+            console.print_note(f"no {what} for {_first_names(names)}: {reason}")

@@ -32,11 +32,6 @@ def apply_doubts(
     return publication.doubting(doubts)
 
 
-def apply_withholding(publication: Publication, sealed: SealedElection) -> Publication:
-    """Return the publication with its withheld ballots. Fetch `sealed` after its result."""
-    return publication.doubting(_count_withheld(publication, sealed))
-
-
 def _count_withheld(publication: Publication, sealed: SealedElection) -> Doubts:
     """Return the number and weight of the withheld ballots, or upper bounds for them."""
     from quorate_record.formats.tally import Outcome  # noqa: PLC0415 - plain results never need it

@@ -253,10 +253,6 @@ class Publication:
         paper = replace(self.paper, uncounted=uncounted) if self.paper else None
         return replace(self, results=tuple(results), paper=paper)
 
-    def withholding(self, withheld: Headcount, *, at_most: bool = False) -> "Publication":
-        """Return `doubting` for withheld ballots alone."""
-        return self.doubting(Doubts(withheld=withheld, withheld_at_most=at_most))
-
     @property
     def undecided(self) -> tuple[Question, ...]:
         """The questions whose outcome write-ins, or withheld or uncounted ballots could change."""

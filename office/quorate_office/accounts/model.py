@@ -399,10 +399,6 @@ class Accounts:
         """Record an event. `by` is the name of the officer who has caused it."""
         self._append(Event(_now(), kind, by, subject))
 
-    def record_download(self, name: str) -> None:
-        """Record that the officer of this name has downloaded voters' codes."""
-        self.record(EventKind.CODES_DOWNLOADED, name, name)
-
     def record_key_download(self, officer: Officer, title: str) -> None:
         """Record that an officer has downloaded the key of this election or meeting."""
         self._record(EventKind.KEY_DOWNLOADED, officer, title)

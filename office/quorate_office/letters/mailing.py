@@ -4,7 +4,7 @@ It also reads the election from a file, and checks the voting site's address.
 """
 
 import os
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from datetime import datetime, tzinfo
@@ -442,18 +442,15 @@ def check_against_roll(
     roll: Iterable[Voter],
     cluster: bytes,
     groups: Sequence[str],
-    excluded: Collection[str] = (),
 ) -> Recipients:
     """Return the letters, updated from the roll.
 
     `cluster` is the roll's 16-byte cluster id. With no `groups`, everybody gets a letter.
-    `excluded` has the login ids that the election refuses despite their group.
     """
     unmatched = {voter.number: voter for voter in roll if voter.number}
-    late = [voter.name for voter in unmatched.values() if voter.name in excluded]
 
     def may_vote(voter: Voter) -> bool:
-        return voter.name not in excluded and (not groups or voter.group in groups)
+        return not groups or voter.group in groups
 
     valid: list[Letter] = []
     removed: list[str] = []
@@ -471,7 +468,7 @@ def check_against_roll(
             continue
         valid.append(letter._replace(group=voter.group, weight=voter.weight, code=code))
     unlisted = [voter.name for voter in unmatched.values() if may_vote(voter)]
-    return Recipients(valid, reasons_for(removed, recoded, unlisted, late))
+    return Recipients(valid, reasons_for(removed, recoded, unlisted, late=()))
 
 
 def reasons_for(

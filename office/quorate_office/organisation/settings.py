@@ -69,7 +69,7 @@ class Organisation:
 
     Attributes:
         name: the name on pages, letters and mail.
-        logo: the name of the logo's file in the officer's folder; see `store_logo`.
+        logo: the name of the logo's file in the officer's folder.
         time_zone: such as `Europe/Berlin`. Empty for this machine's.
         language: the language of letters and mail.
         contact: whom voters can ask for help.
@@ -321,14 +321,6 @@ def _outdates_password(folder: Path, account: MailAccount, *, is_replaced: bool)
     return has_other_host or (is_replaced and former != account)
 
 
-def store_logo(folder: Path, file_name: str, content: bytes) -> str:
-    """Copy a logo into the folder, and return the value for `logo`. Raises LocalError."""
-    name = _logo_name(file_name, content)
-    with Store(folder) as store:
-        Documents(store, SETTINGS).put(name, content)
-    return name
-
-
 def _logo_name(file_name: str, content: bytes) -> str:
     if not _is_logo(file_name) or not 0 < len(content) <= MAX_LOGO_BYTES:
         raise _logo_error()
@@ -343,13 +335,6 @@ def load_password(folder: Path) -> str:
         return decode_text(content).rstrip("\r\n")
     except NotTextError as error:
         raise LocalError(f"{folder / PASSWORD_FILE_NAME}: {error}") from None
-
-
-def save_password(folder: Path, password: str) -> None:
-    """Store the mail account's password; an empty one deletes it. Raises LocalError."""
-    check_line("password", password)
-    with Store(folder) as store:
-        _put_password(Documents(store, MAIL_PASSWORD), password)
 
 
 def _put_password(passwords: Documents, password: str) -> None:

@@ -28,11 +28,6 @@ class Sheet(NamedTuple):
     warnings: list[str]
 
 
-def read_sheet(poll: Poll, content: bytes, file: str, sheet: str = "", missing: int = 0) -> Sheet:
-    """Return a file's papers, as `read_papers` does, without the readings."""
-    return read_papers(poll, content, file, sheet=sheet, missing=missing)[0]
-
-
 def read_papers(  # noqa: PLR0913 - the file, and the tellers' options
     poll: Poll,
     content: bytes,

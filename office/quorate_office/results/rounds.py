@@ -34,13 +34,11 @@ def with_rounds(
     return add_rounds(linked, rounds, results, with_tokens=with_tokens)
 
 
-def with_later_rounds(
-    client: Client, publication: Publication, result_page: str = ""
-) -> Publication:
+def with_later_rounds(client: Client, publication: Publication) -> Publication:
     """Like `with_rounds`, for a list in which a run-off follows its round. Mostly needs no call."""
     if not open_questions(publication.counted):
         return publication
-    return replace(with_rounds(client, publication, result_page), earlier_round=None)
+    return replace(with_rounds(client, publication), earlier_round=None)
 
 
 def published_runoffs(rounds: GetRoundsResponse) -> list[Round]:

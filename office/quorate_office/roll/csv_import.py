@@ -87,11 +87,8 @@ __all__ = [
     "Entry",
     "ListOptions",
     "WholeList",
-    "find_entries",
     "read_member_list",
-    "read_whole_list",
     "read_with_readings",
-    "read_with_unit",
     "without_remarks",
 ]
 
@@ -168,25 +165,14 @@ def read_member_list(data: bytes, path: Path, options: ListOptions) -> Entries:
 
     `path` appears in errors, and key files are relative to its folder.
     """
-    return read_whole_list(data, path, options).entries
-
-
-def read_with_unit(data: bytes, path: Path, options: ListOptions) -> tuple[Entries, WeightUnit]:
-    """Like `read_member_list`, with the unit of the weights."""
-    whole_list = read_whole_list(data, path, options)
-    return whole_list.entries, whole_list.shares.scale.unit
-
-
-def read_whole_list(data: bytes, path: Path, options: ListOptions) -> WholeList:
-    """Like `read_with_unit`, with the whole scale and the accounts."""
     whole_list, _ = read_with_readings(data, path, options)
-    return whole_list
+    return whole_list.entries
 
 
 def read_with_readings(
     data: bytes, path: Path, options: ListOptions
 ) -> tuple[WholeList, Sequence[Reading]]:
-    """Like `read_whole_list`, with the table of readings."""
+    """Like `read_member_list`, with the whole scale, the accounts and the table of readings."""
     tables = parse_tables(data, path, options.encoding, options.sheet)
     with_names = [table for table in tables if has_header(table.rows, options.named)]
     if len(with_names) > 1:
@@ -202,14 +188,6 @@ def read_with_readings(
     whole_list, readings = _find_entries(table.rows, path, options)
     whole_list.entries.findings[:0] = _workbook_notes(table, tables)
     return whole_list, readings
-
-
-def find_entries(
-    rows: Sequence[Row], path: Path, *, named: Mapping[str, str] | None = None
-) -> Entries:
-    """Like `read_member_list`, for a table's rows."""
-    whole_list, _ = _find_entries(rows, path, ListOptions(named=named or {}))
-    return whole_list.entries
 
 
 def _workbook_notes(table: Table, tables: Sequence[Table]) -> Iterator[Finding]:

@@ -7,7 +7,6 @@ from dataclasses import replace
 from pathlib import Path
 
 from quorate_client import LocalError
-from quorate_client.files.io import read_file_or_pipe
 from quorate_common.files.parsing import SAVE_AS_UTF8
 from quorate_common.messages import Message
 from quorate_counting.formats.table import Row, Table, read_tables
@@ -28,11 +27,6 @@ class EncodingError(LocalError):
     def __init__(self, message: str, line: int) -> None:
         super().__init__(message)
         self.line = line
-
-
-def read_rows(path: Path, encoding: str | None = None) -> list[Row]:
-    """Return a file's non-empty rows. Raises LocalError."""
-    return parse_tables(read_file_or_pipe(path, MAX_BYTES), path, encoding)[0].rows
 
 
 def parse_own_rows(data: bytes, path: Path) -> list[Row]:

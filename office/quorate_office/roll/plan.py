@@ -134,12 +134,6 @@ class Plan:
         return [finding for finding in self.findings if finding.wrong]
 
     @property
-    def maybe_renamed(self) -> list[Voter]:
-        """The absent voters that `maybe_known` may be: those of their groups, or else all."""
-        groups = {entry.group for entry in self.maybe_known}
-        return [voter for voter in self.absent if voter.group in groups] or self.absent
-
-    @property
     def moved(self) -> set[str]:
         """The groups that voters leave or join."""
         groups = set[str]()

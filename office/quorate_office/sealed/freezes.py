@@ -7,31 +7,16 @@ weight.
 
 from collections.abc import Collection, Iterator
 from contextlib import suppress
-from datetime import UTC, datetime
+from datetime import datetime
 from pathlib import Path
 
-from quorate_client import ActionOutcome, ActionResult, Client, ElectionState, LocalError
+from quorate_client import ActionOutcome, ActionResult, Client, LocalError
 from quorate_client.validation import from_microseconds
 from quorate_office.roll.electorates.writing import is_written
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.votes.draft_files import unannounced_files
 from quorate_proto.v1.office_pb2 import RollFreeze
 from quorate_record.formats.definition import Definition
-
-_CURRENT = {ElectionState.OPEN, ElectionState.ANNOUNCED}
-
-
-def frozen_until(client: Client, folder: Path) -> datetime | None:
-    """Return the end of the last sealed election that freezes the roll, announced or not."""
-    elections = list(client.list_elections(past_decisions=False))
-    ends = list[datetime]()
-    for election in elections:
-        if election.sealed and not election.electorate and election.state in _CURRENT:
-            ends.append(election.end_time.ToDatetime(UTC))
-    if planned := planned_ends(folder, {election.name for election in elections}):
-        now = client.cluster_clock()
-        ends += [end for end in planned if end > now]
-    return max(ends, default=None)
 
 
 def planned_ends(folder: Path, announced: Collection[str]) -> list[datetime]:

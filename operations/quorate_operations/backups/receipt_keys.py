@@ -165,14 +165,3 @@ def _make_private_folder(folder: Path) -> None:
         if os.geteuid() == 0:
             owner = folder.parent.stat()
             os.chown(folder, owner.st_uid, owner.st_gid, follow_symlinks=False)
-
-
-def restore_receipt_keys(
-    source: Path, key_file: Path, profile: Profile, folders: Mapping[str, Path]
-) -> list[str]:
-    """Put keys from a backup, or a folder of them, into stopped nodes' data folders, by name.
-
-    Returns the names of the nodes that got one. Raises LocalError.
-    """
-    keys = KeySource(source, key_file).read(profile, lacking_keys(folders))
-    return install_keys(keys, folders)

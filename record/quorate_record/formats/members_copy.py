@@ -12,10 +12,9 @@ The 160 random bits of each vote's tracker prevent guessing.
 Rule 4: weights are never merged, or a key holder could swap ballots between them unseen.
 """
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 
 from quorate_proto.signing import merkle
-from quorate_record.formats import archive
 from quorate_record.formats.definition import Definition
 from quorate_record.formats.tally import split_entries
 
@@ -32,14 +31,3 @@ def hashes_of(definition: Definition, last_list: bytes) -> bytes:
     """Return the content of the file that replaces a list. Raises ValueError."""
     entries = split_entries(last_list, definition.entry_bytes(len(definition.trustees)))
     return b"".join(map(merkle.leaf, entries))
-
-
-def of_files(files: Mapping[str, bytes]) -> dict[str, bytes]:
-    """Return a full record's files with hashes for its last lists, and a new table of contents."""
-    definition = Definition.read(files[archive.DEFINITION])
-    copy = {name: content for name, content in files.items() if name != archive.CONTENTS}
-    for layer, weight in archive.layers_in(files):
-        if layer == len(definition.trustees):
-            last_list = copy.pop(archive.list_name(layer, weight))
-            copy[archive.hashes_name(layer, weight)] = hashes_of(definition, last_list)
-    return archive.read(b"".join(archive.write(definition.e, copy)))

@@ -3,6 +3,7 @@
 from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
 from quorate_office.paper import Poll
+from quorate_office.paper.sheet import Sheet, read_papers
 from quorate_office.votes.vote import Vote
 from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.office_pb2 import PaperMark
@@ -21,3 +22,8 @@ def poll_of(questions, marks, language="en"):
     vars(poll)["marks"] = [PaperMark(number=number, weight=1) for number in range(marks)]
     vars(poll)["language"] = language
     return poll
+
+
+def read_sheet(poll: Poll, content: bytes, file: str, sheet: str = "", missing: int = 0) -> Sheet:
+    """Return a file's papers, as `read_papers` does, without the readings."""
+    return read_papers(poll, content, file, sheet=sheet, missing=missing)[0]

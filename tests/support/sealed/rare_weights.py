@@ -3,11 +3,12 @@
 from functools import cache
 from hashlib import sha256
 
-from quorate_record.formats import members_copy, signed_messages
+from quorate_record.formats import signed_messages
 from quorate_record.voters.ballot_file import BallotFile
 from support.sealed import written_in
 from support.sealed.election import SealedElection
 from support.sealed.insiders import ANNULS
+from support.sealed.members_copy import members_copy_of
 from support.sealed.people import public, seed
 
 
@@ -37,7 +38,7 @@ honest = cache(hold)
 
 
 def copy_of(election):
-    return members_copy.of_files(election.files())
+    return members_copy_of(election.files())
 
 
 def opened_vote(election, name):

@@ -16,10 +16,9 @@ from quorate_node.errors import SetupError
 from quorate_office.bundles.files import open_bundle_log, read_bundle
 from quorate_office.election_toml import line_of
 from quorate_office.letters.render import write_folder
-from quorate_office.roll.csv_import import find_entries
-from quorate_office.roll.csv_table import read_rows
 from quorate_web.server.settings import load_settings
 from support.disks.full_disk import room_for
+from support.samples.member_lists import find_entries, read_rows
 
 DEEP_TOML = ["a = " + "[" * 5000, "a." * 3000 + "a = 1"]
 

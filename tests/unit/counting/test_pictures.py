@@ -6,6 +6,7 @@ from dataclasses import replace
 import pytest
 
 from quorate_counting import Headcount
+from quorate_counting.doubts import Doubts
 from quorate_counting.publishing.export import write_page
 from quorate_counting.publishing.publication import Corrections
 from quorate_counting.publishing.sections import sections
@@ -89,7 +90,9 @@ def test_a_motions_bar_is_the_base_of_its_majority(base, segments, line):
 
 
 def test_votes_that_decide_nothing_have_no_line():
-    undecided = published(counted("motion", {"0": 3, "1": 2})).withholding(Headcount(4, 4))
+    undecided = published(counted("motion", {"0": 3, "1": 2})).doubting(
+        Doubts(withheld=Headcount(4, 4))
+    )
     ranked = counted("irv", {"0": 3, "10": 2, "2": 2}, quorum={"at_least": 50})
     for publication in (undecided, published(EXAMPLES["no quorum"]), published(ranked)):
         section = section_of(publication)

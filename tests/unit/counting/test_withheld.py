@@ -10,6 +10,7 @@ import pytest
 from quorate_cli.output.results import result_lines
 from quorate_counting import Context, Headcount, Question, Result, count
 from quorate_counting.decision import awaits_casting_vote, runoff_candidates
+from quorate_counting.doubts import Doubts
 from quorate_counting.publishing.export import write_csv, write_json, write_page
 from quorate_office.publishing import write_certificate
 from support.samples.doubts import could_change, with_withheld
@@ -56,7 +57,7 @@ def test_votes_spread_over_several_candidates_can_change_a_runoff(rules, totals,
 @pytest.mark.parametrize("example", sorted(EXAMPLES.keys() - {"no quorum"}))
 def test_every_form_says_no_decision_and_the_signed_result_is_unchanged(example):
     signed = published(EXAMPLES[example])
-    shown = signed.withholding(Headcount(9000, 9000))
+    shown = signed.doubting(Doubts(withheld=Headcount(9000, 9000)))
     files = (write(shown).decode() for write in (write_csv, write_page, write_certificate))
     texts = (*files, "\n".join(result_lines(shown)))
     for text, votes in zip(texts, ("9000", "9,000", "9,000", "9000"), strict=True):
@@ -81,14 +82,14 @@ def test_other_methods_are_always_undecided_and_a_missed_quorum_stands():
 def test_withheld_votes_are_not_void_and_count_in_the_questions_measure():
     motions = (counted("motion", {"0": 5, "1": 1}, weighted=each) for each in (False, True))
     pairs = ((each, replace(result, void=7 if each.weighted else 3)) for each, result in motions)
-    results = published(*pairs).withholding(Headcount(2, 6)).results
+    results = published(*pairs).doubting(Doubts(withheld=Headcount(2, 6))).results
     found = [(each.decision, each.void, each.withheld) for each in results]
     assert found == [("adopted", 1, 2), ("undecided", 1, 6)]
 
 
 def test_an_earlier_casting_vote_stays_in_the_json_and_decides_nothing():
     signed = published(EXAMPLES["tied"], casting_votes={"q0": True})
-    after = json.loads(write_json(signed.withholding(Headcount(1, 1))))
+    after = json.loads(write_json(signed.doubting(Doubts(withheld=Headcount(1, 1)))))
     assert after["result"] == json.loads(write_json(signed))["result"]
     assert after["undecided"] == ["q0"]
 

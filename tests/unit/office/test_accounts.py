@@ -88,7 +88,7 @@ def test_sign_ins_and_downloads_push_nothing_else_out_of_the_log(monkeypatch: py
     accounts, ada = Accounts(), Officer("id", "Ada")
     accounts.invite("Eve", ada)
     for _ in range(5):
-        accounts.record_download("Ada")
+        accounts.record(EventKind.CODES_DOWNLOADED, "Ada", "Ada")
     for _ in range(5):
         accounts.record_sign_in(ada)
     assert [each.kind for each in accounts.events] == [

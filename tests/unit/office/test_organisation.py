@@ -11,12 +11,8 @@ from quorate_office.organisation.mail_account import (
     parse_email,
     parse_server,
 )
-from quorate_office.organisation.settings import (
-    Organisation,
-    load_password,
-    save_password,
-    store_logo,
-)
+from quorate_office.organisation.settings import Organisation, load_password
+from support.clubs.settings import save_password, store_logo
 
 ACCOUNT = MailAccount("smtp://mail.example.org", "vote", "vote@example.org", 30, 500)
 CLUB = Organisation('Club "Süd"', "", "Europe/Berlin", "de", "Ada", "https://v.example", ACCOUNT)

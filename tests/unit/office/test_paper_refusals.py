@@ -10,14 +10,13 @@ from quorate_client import ActionOutcome, CastSealedBallotOutcome, LocalError, N
 from quorate_common.messages import message_of
 from quorate_counting.definition import Definition
 from quorate_office.paper import Poll, counting, marking, typed
-from quorate_office.paper.sheet import read_sheet
 from quorate_office.store.database import Store
 from quorate_office.votes.vote import Vote
 from quorate_proto.signing.encoding import to_json
 from quorate_proto.v1.election_pb2 import ELECTION_STATE_CLOSED, ELECTION_STATE_OPEN, Election
 from quorate_proto.v1.office_pb2 import PaperMark
 from quorate_record.offline_votes import Papers
-from support.samples.paper_polls import asking, poll_of
+from support.samples.paper_polls import asking, poll_of, read_sheet
 
 BOARD = asking("board")
 TELLERS = ("Cyn", "Dee")

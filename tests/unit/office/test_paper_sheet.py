@@ -6,10 +6,9 @@ import pytest
 
 from quorate_client import LocalError
 from quorate_office.paper import counting
-from quorate_office.paper.sheet import read_sheet
 from quorate_proto.signing.encoding import from_json
 from support.samples.languages import SAMPLES
-from support.samples.paper_polls import asking, poll_of
+from support.samples.paper_polls import asking, poll_of, read_sheet
 from support.samples.workbooks import xlsx
 
 BOARD, CHAIR, ROOF = asking("board", seats=2), asking("chair", "irv"), asking("roof", "motion")

@@ -8,8 +8,7 @@ from quorate_client import LocalError
 from quorate_counting.answers import SPOILT, check
 from quorate_office.organisation.settings import Organisation
 from quorate_office.paper import counting, printing, typed
-from quorate_office.paper.sheet import read_sheet
-from support.samples.paper_polls import asking, poll_of
+from support.samples.paper_polls import asking, poll_of, read_sheet
 
 BOARD = asking("board", "cumulative", seats=2, votes=4, max_per_candidate=3)
 EACH = asking("each", "yes-no-abstain", seats=2, max_yes=2)

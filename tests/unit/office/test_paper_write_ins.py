@@ -7,7 +7,7 @@ from quorate_counting.answers import SPOILT
 from quorate_office.organisation.settings import Organisation
 from quorate_office.paper import counting, printing, sheet, typed
 from quorate_proto.signing.encoding import to_json
-from support.samples.paper_polls import asking, poll_of
+from support.samples.paper_polls import asking, poll_of, read_sheet
 
 CHAIR = asking("chair", write_ins=True)
 BOARD = asking("board", seats=2, min=2, write_ins=True)
@@ -220,7 +220,7 @@ def test_a_sheet_that_would_lose_a_vote_is_refused(question, content, problem):
 
 def test_the_summary_has_the_cumulative_votes_of_each_written_name():
     content = b"board,count\n1 - - + Zoe = 3,2\n"
-    papers, _ = sheet.read_sheet(poll_of([SPREAD], marks=0), content, "file")
+    papers, _ = read_sheet(poll_of([SPREAD], marks=0), content, "file")
     totals = counting.totals_of(0, SPREAD, papers)
     assert totals.votes == ((2,), (0,), (0,))
     assert totals.written == (("Zoe", 6),)

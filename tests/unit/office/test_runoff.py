@@ -8,6 +8,7 @@ import pytest
 
 from quorate_client import LocalError, SealedElection
 from quorate_counting import Context, Headcount, Majority, Quorum, Threshold, count
+from quorate_counting.doubts import Doubts
 from quorate_counting.publishing.publication import Publication
 from quorate_office.election_toml import format_election_file, read_election_file
 from quorate_office.elections.runoff import default_name, plan_runoff, questions_to_repeat
@@ -105,7 +106,9 @@ def test_unbroken_tie_goes_to_a_run_off(method, votes, fields, choices, then) ->
 
 def test_a_repeat_has_the_undecided_questions_without_those_who_withdrew() -> None:
     clear, close = counted("motion", {"0": 9}), counted("plurality", {"0": 1}, withdrawn=[1])
-    [question] = questions_to_repeat(published(clear, close).withholding(Headcount(2, 2)))
+    [question] = questions_to_repeat(
+        published(clear, close).doubting(Doubts(withheld=Headcount(2, 2)))
+    )
     assert (question.id, question.choices) == ("q1", ("Ann", "Cyn", "Dan"))
 
 

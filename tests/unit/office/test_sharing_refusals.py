@@ -25,14 +25,14 @@ def code_of_refusal(work, *arguments):
 )
 def test_join_needs_the_office_that_the_key_opens(tmp_path, monkeypatch, cluster_has, code):
     monkeypatch.setattr(Connection, "read_head", lambda *_: cluster_has)
-    assert code_of_refusal(sharing.join, tmp_path, tmp_path, sharing.new_handover()) == code
+    assert code_of_refusal(sharing.join, tmp_path, tmp_path, OfficeKey.generate().written()) == code
     assert not sharing.is_shared(tmp_path)
 
 
 @pytest.mark.parametrize("name", ["letters.csv", "officers.json", sharing.KEY_FILE])
 def test_join_refuses_a_folder_with_data_or_another_key(tmp_path, name):
-    (tmp_path / name).write_bytes(sharing.new_handover())
-    handover = sharing.new_handover()
+    (tmp_path / name).write_bytes(OfficeKey.generate().written())
+    handover = OfficeKey.generate().written()
     assert code_of_refusal(sharing.join, tmp_path, tmp_path, handover) == "join-not-empty"
 
 

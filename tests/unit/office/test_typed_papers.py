@@ -10,10 +10,9 @@ from quorate_counting.definition import Definition
 from quorate_counting.questions import YES_NO_GRADES, Question
 from quorate_office.paper import Poll, typed
 from quorate_office.paper.counting import answers_of
-from quorate_office.paper.sheet import read_sheet
 from quorate_office.votes.vote import Vote
 from quorate_proto.v1.election_pb2 import Election
-from support.samples.paper_polls import poll_of
+from support.samples.paper_polls import poll_of, read_sheet
 
 
 def asking(method, **more):

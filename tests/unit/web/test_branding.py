@@ -13,10 +13,11 @@ import pytest
 
 from quorate_client import LocalError
 from quorate_office.organisation.mail_account import MailAccount
-from quorate_office.organisation.settings import FILE_NAME, Organisation, store_logo
+from quorate_office.organisation.settings import FILE_NAME, Organisation
 from quorate_web.server.settings import Settings
 from quorate_web.site import branding
 from quorate_web.site.app import make_app
+from support.clubs.settings import store_logo
 from support.fakes.fake_voter_cluster import StandIn
 
 

@@ -15,7 +15,6 @@ from quorate_counting.questions import Question
 from quorate_node.application.validation import find_warnings
 from quorate_node.services.common import add_warnings
 from quorate_office.election_toml import parse_election_table
-from quorate_office.roll.csv_import import find_entries
 from quorate_office.roll.csv_table import parse_tables
 from quorate_office.roll.plan import compare
 from quorate_proto.v1.office_pb2 import Draft
@@ -30,6 +29,7 @@ from quorate_web.server.i18n.errors import (
     warning_texts,
 )
 from quorate_web.server.i18n.locales import Localizer
+from support.samples.member_lists import find_entries
 
 PLACEHOLDER = re.compile(r"%\((\w+)\)s")
 GERMAN = Localizer("de", UTC)

@@ -16,7 +16,7 @@ from starlette.applications import Starlette
 from starlette.responses import PlainTextResponse
 from starlette.routing import Mount, Route
 
-from quorate_office.accounts.model import INVITATION_LIFETIME
+from quorate_office.accounts.model import INVITATION_LIFETIME, EventKind
 from quorate_office.accounts.store import AccountStore
 from quorate_web.desk.hosted import gate, passkeys, sessions, sign_in
 from quorate_web.desk.hosted.app import make_hosted_desk
@@ -264,7 +264,7 @@ def test_revoking_ends_an_officers_sessions_passkeys_and_invitations(app, ada, b
 
 def test_colleagues_see_who_has_downloaded_codes(app, ada):
     with app.state.access.store.changing() as accounts:
-        accounts.record_download("Ben")
+        accounts.record(EventKind.CODES_DOWNLOADED, "Ben", "Ben")
     assert re.search("Downloads of codes.*Ben.*letters with", ada.get(OFFICERS).text, re.DOTALL)
 
 

@@ -191,25 +191,6 @@ def count(candidates: Iterable[Candidate]) -> Counter[tuple[str, int]]:
     return Counter((voter.group, voter.weight or 1) for voter in voters)
 
 
-def create(  # noqa: PLR0913 - an electorate's rules
-    client: Client,
-    codes: CodeList,
-    electorate_id: bytes,
-    groups: Collection[str],
-    kind: str,
-    *,
-    is_meeting: bool = False,
-    is_sealed: bool = False,
-    by_heads: bool = False,
-    progress: Progress | None = None,
-) -> Head:
-    """Write an electorate of the members of `groups`, and return its head. Raises LocalError."""
-    rules = Rules(
-        groups=groups, kind=kind, is_meeting=is_meeting, is_sealed=is_sealed, by_heads=by_heads
-    )
-    return write(client, codes, electorate_id, rules, rules.candidates(client, codes), progress)
-
-
 def without_voters() -> LocalError:
     """Return the refusal of an election in which nobody could vote."""
     return local_error(
@@ -219,7 +200,7 @@ def without_voters() -> LocalError:
     )
 
 
-def write(  # noqa: PLR0913, PLR0917 - as `create`
+def write(  # noqa: PLR0913, PLR0917 - an electorate's rules and voters
     client: Client,
     codes: CodeList,
     electorate_id: bytes,
@@ -227,7 +208,7 @@ def write(  # noqa: PLR0913, PLR0917 - as `create`
     candidates: Sequence[Candidate],
     progress: Progress | None = None,
 ) -> Head:
-    """Like `create`, for these voters. An electorate that is announced stays as it is."""
+    """Write an electorate, unless it is announced, and return its head. Raises LocalError."""
     if not candidates and not rules.is_meeting:
         raise without_voters()
     head = client.get_roll_head(electorate=electorate_id)

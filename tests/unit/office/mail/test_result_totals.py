@@ -5,6 +5,7 @@ from dataclasses import replace
 import pytest
 
 from quorate_counting import Headcount
+from quorate_counting.doubts import Doubts
 from quorate_counting.publishing.sections import sections
 from quorate_counting.publishing.totals import MAX_LISTED_CHOICES
 from quorate_office.letters.outcomes import describe_election
@@ -45,7 +46,7 @@ def test_weighted_totals_name_their_measure():
 
 def test_withheld_ballots_are_only_a_total():
     publication = published(counted("plurality", {"0": 9, "1": 2}, choices=["Ann", "Ben"]))
-    lines = lines_of(publication.withholding(Headcount(2, 2)))
+    lines = lines_of(publication.doubting(Doubts(withheld=Headcount(2, 2))))
     assert lines[-3:] == ["Ann: 9", "Ben: 2", "2 withheld"]
 
 

@@ -7,12 +7,12 @@ import pytest
 from quorate_client import LocalError
 from quorate_office.roll.accounts import account_key, account_of, logins_with
 from quorate_office.roll.credentials import CodeList
-from quorate_office.roll.csv_import import ListOptions, read_whole_list
+from quorate_office.roll.csv_import import ListOptions, read_with_readings
 from quorate_office.roll.inspection import inspect_member_list
 
 
 def read(text, **named):
-    return read_whole_list(text.encode(), Path("members.csv"), ListOptions(named=named))
+    return read_with_readings(text.encode(), Path("members.csv"), ListOptions(named=named))[0]
 
 
 @pytest.mark.parametrize("heading", ["Account", "User_Name", "GitHub", "Benutzerkennung", "UPN"])

@@ -7,10 +7,11 @@ import pytest
 from quorate_client import LocalError
 from quorate_client.keys import read_public_keys, write_key_files
 from quorate_counting.formats.table import Row
-from quorate_office.roll.csv_import import Entries, Entry, find_entries
-from quorate_office.roll.csv_table import escape_formulas, read_rows
+from quorate_office.roll.csv_import import Entries, Entry
+from quorate_office.roll.csv_table import escape_formulas
 from quorate_office.roll.plan import Plan, compare
 from quorate_proto.v1.roll_pb2 import Voter
+from support.samples.member_lists import find_entries, read_rows
 
 PLAIN = [Row(1, ["name", "group"]), Row(2, ["Zoë", "staff"]), Row(3, ["Bob", "board"])]
 

@@ -7,7 +7,7 @@ import pytest
 from quorate_client import LocalError
 from quorate_counting.formats.table import read_tables
 from quorate_counting.shares import WeightUnit
-from quorate_office.roll.csv_import import ListOptions, read_with_unit
+from quorate_office.roll.csv_import import ListOptions
 from quorate_office.roll.shares.reading import (
     Scale,
     ShareColumn,
@@ -15,6 +15,7 @@ from quorate_office.roll.shares.reading import (
     parse_unit,
     read_share,
 )
+from support.samples.member_lists import read_with_unit
 from support.samples.workbooks import Percent, ods, xls, xlsx
 
 

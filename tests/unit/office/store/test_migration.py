@@ -13,13 +13,14 @@ from quorate_common.upgrade_hold import HOLD_FILE, encode_hold
 from quorate_office.checks.on_demand import check_folder
 from quorate_office.folder_backup import backup_files
 from quorate_office.jobs.folder_watch import VersionWatch
-from quorate_office.organisation.settings import Organisation, load_password, save_password
+from quorate_office.organisation.settings import Organisation, load_password
 from quorate_office.roll.credentials import CODES_FILE, CodeList, open_codes
 from quorate_office.store import migration, salvage
 from quorate_office.store.database import STORE_FILE, Store
 from quorate_office.store.replication.errors import StoreVersionError
 from quorate_office.store.schema import MIGRATIONS
 from quorate_office.store.schema.documents import MAIL_PASSWORD
+from support.clubs.settings import save_password
 
 NEWEST = len(MIGRATIONS)
 OLDER = NEWEST - 1

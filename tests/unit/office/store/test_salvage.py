@@ -13,10 +13,11 @@ from quorate_common.messages import message_of
 from quorate_office.folder_backup import backup_files
 from quorate_office.mail.queue import Delivery, Kind, MailQueue, State
 from quorate_office.mail.runs import Runs
-from quorate_office.organisation.settings import load_password, save_password
+from quorate_office.organisation.settings import load_password
 from quorate_office.store import database
 from quorate_office.store.database import STORE_FILE, Store, StoreDamagedError
 from quorate_office.store.salvage import Loss, is_damaged, losses, salvage
+from support.clubs.settings import save_password
 
 PAGE, MAILS = 4096, 300
 

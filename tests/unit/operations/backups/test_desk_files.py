@@ -7,13 +7,14 @@ from contextlib import closing
 import pytest
 
 from quorate_client import LocalError
-from quorate_office.organisation.settings import Organisation, load_password, save_password
+from quorate_office.organisation.settings import Organisation, load_password
 from quorate_office.roll.credentials import CodeList
 from quorate_office.sealed.election_key import ElectionKey
 from quorate_office.store.database import Store
 from quorate_office.store.documents import Documents
 from quorate_office.store.schema.documents import ACCOUNTS, ATTACHMENTS
 from quorate_operations.backups.desk import desk_files, files_to_restore, write_desk
+from support.clubs.settings import save_password
 
 
 def restore(files, folder):

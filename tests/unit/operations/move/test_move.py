@@ -11,7 +11,7 @@ import pytest
 from quorate_cli.main import main
 from quorate_client import LocalError
 from quorate_office.organisation.mail_account import MailAccount
-from quorate_office.organisation.settings import Organisation, load_password, save_password
+from quorate_office.organisation.settings import Organisation, load_password
 from quorate_operations.deploy.ansible import cause_of
 from quorate_operations.deploy.host_list import literal, text_of, write_host_list
 from quorate_operations.deploy.machine import Machine
@@ -20,6 +20,7 @@ from quorate_operations.move import lost_backups, new_desk
 from quorate_operations.moved import LOCK, MARK, Moved, check_not_moved
 from quorate_operations.supervisor.before_start import file_lock
 from quorate_operations.workspace import Workspace
+from support.clubs.settings import save_password
 
 BARE = Machine("3.11", "amd64", frozenset(), has_desk=False, busy_ports=frozenset({22}))
 PROBED = dict.fromkeys(("by_hand", "own_web_settings", "other_web_server", "own_caddyfile"), False)

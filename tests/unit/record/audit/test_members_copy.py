@@ -15,7 +15,7 @@ from quorate_record.audit.audit import audit
 from quorate_record.audit.report import as_json, as_text
 from quorate_record.audit_request import AuditRequest, run_audit
 from quorate_record.evidence import LayerEvidence, verify_evidence
-from quorate_record.formats import archive, members_copy
+from quorate_record.formats import archive
 from quorate_record.formats.definition import Definition
 from quorate_record.formats.tally import Outcome
 from quorate_record.trustees.keystore import KeyFile
@@ -24,6 +24,7 @@ from support.forgery.tampering import packed
 from support.sealed import written_in
 from support.sealed.election import SealedElection
 from support.sealed.insiders import FORGERIES, counts, forge
+from support.sealed.members_copy import members_copy_of
 from support.sealed.on_nodes import opened
 from support.sealed.people import seed
 from support.sealed.rare_weights import (
@@ -52,7 +53,7 @@ def check(election, name):
 
 
 def members_report(record):
-    return audit(members_copy.of_files(archive.read(record)))[0]
+    return audit(members_copy_of(archive.read(record)))[0]
 
 
 def test_copy_has_the_leaves_in_place_of_every_last_list_and_is_no_larger():
@@ -152,7 +153,7 @@ def test_copy_with_one_list_left_is_refused():
 
 @pytest.mark.long
 def test_hashes_of_an_earlier_layer_are_refused():
-    files = members_copy.of_files(archive.read(forge({})))
+    files = members_copy_of(archive.read(forge({})))
     election_hash = audit(files)[0].e
     files[archive.hashes_name(2, 1)] = files[archive.hashes_name(3, 1)]
     report, _ = audit(archive.read(packed(files, election_hash)))
@@ -172,7 +173,7 @@ def test_totals_that_the_nodes_have_not_signed_are_not_shown():
 @pytest.mark.long
 def test_only_the_full_record_exposes_false_totals():
     record = FORGERIES["a seat moves"].record()
-    copy = members_copy.of_files(archive.read(record))
+    copy = members_copy_of(archive.read(record))
     report, _ = audit(copy)
     assert (report.is_good, report.is_recounted) == (True, False)
     both = run_audit(AuditRequest(records={"copy": packed(copy, report.e), "full": record}))

@@ -9,10 +9,11 @@ from quorate_proto.signing import merkle
 from quorate_proto.signing.encoding import to_json
 from quorate_record.audit.audit import audit
 from quorate_record.audit.report import as_json
-from quorate_record.formats import archive, members_copy
+from quorate_record.formats import archive
 from quorate_record.formats.definition import Definition
 from support import second_reader, trust
 from support.forgery.tampering import packed
+from support.sealed.members_copy import members_copy_of
 from support.trust import members_copy as copy_vectors
 from support.trust.versions import FOLDER, MAKERS, OF_OUTCOME, parties_of, values_of
 
@@ -87,7 +88,7 @@ def test_a_record_gives_its_published_members_copy_with_the_same_values(name):
     if published_hash is None:
         return
 
-    copy = members_copy.of_files(files)
+    copy = members_copy_of(files)
     assert sha256(packed(copy, full.definition.e)).hexdigest() == published_hash
     report, _ = audit(copy)
     assert report.findings == []
