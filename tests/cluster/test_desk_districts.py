@@ -138,6 +138,10 @@ def test_secret_ballots_go_from_the_form_to_their_deletion_with_one_step_each(un
     assert "Download the list of fingerprints" in officer.text
     part_list = officer.browser.get("/record/parts", params={"name": name})
     assert part_list.content == union.client.find_set(name).terms.part_list.written
+    in_full = show(officer, name, "/result")
+    assert re.search("Common questions.*Ann.*North.*Nia.*South.*Sal.*Table \\(CSV\\)", in_full)
+    assert "Sal" not in show(officer, part_names(name)[1], "/result")
+    show(officer, name)
 
     officer.press("Confirm the result", SURE)
     assert not key_holder.find_key(union.client, union.folder, look_up(union.client, name)).exists
@@ -308,6 +312,8 @@ def test_one_district_is_annulled_and_another_has_its_runoff(union, officer, nam
             union.client, union.folder, look_up(union.client, name), PASSPHRASE, never_opened=False
         )
     eventually(lambda: "Hold the run-off: North" in show(officer, name), "it is counted")
+    assert re.search("North.*Nia.*South.*Typo", show(officer, name, "/result"))
+    show(officer, name)
     officer.follow("Hold the run-off: North")
     if kind == HELD:
         assert "Write this passphrase on paper" in officer.press("Prepare the run-off")

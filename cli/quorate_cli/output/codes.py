@@ -7,8 +7,7 @@ from quorate_cli.output.console import command_line, with_names
 from quorate_counting.display import quoted
 from quorate_counting.formats.model import listing
 from quorate_office.elections.corrections import NewCode
-from quorate_office.roll.electorates.announced import Replaced
-from quorate_office.roll.electorates.sets import OtherBallots
+from quorate_office.roll.electorates.announced import OtherBallots, Replaced
 from quorate_office.roll.electorates.upkeep import Renewal
 from quorate_office.votes.vote import Vote
 

@@ -153,15 +153,6 @@ class FairQueue:
                 return
         self._free_slots += 1
 
-    @asynccontextmanager
-    async def slot(self, peer: Peer) -> AsyncGenerator[None]:
-        """Hold a slot for the duration of a block. Raises Refusal."""
-        await self.acquire(peer)
-        try:
-            yield
-        finally:
-            self.release()
-
     def _pop_next(self) -> "asyncio.Future[None]":
         """Remove and return the call whose turn it is."""
         address = next(iter(self._queues))

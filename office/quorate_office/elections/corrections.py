@@ -25,7 +25,7 @@ from quorate_office.roll import intents, members
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.electorates.announced import Electorate, Replaced, open_electorates
-from quorate_office.roll.electorates.sets import SetElectorate, electorate_of
+from quorate_office.roll.electorates.sets import electorate_of
 from quorate_office.roll.electorates.upkeep import Renewal, Renewals, replacing_codes
 from quorate_office.roll.electorates.writing import no_more_latecomers, refusal, voting_is_over
 from quorate_office.roll.matching import leaves_address
@@ -231,8 +231,7 @@ def replace_code(  # noqa: PLR0913 - the officer's choices
         if renewal.name == electorate.name or is_failed_lasting_code:
             here = renewal._replace(name=electorate.name)
     renewals[:] = [renewal for renewal in renewals if renewal.name != electorate.name]
-    if isinstance(electorate, SetElectorate):
-        here = _join_renewals(electorate, here, renewals)
+    here = _join_renewals(electorate, here, renewals)
 
     if replaces_all:
         return NewCode(here, renewals, kept=[])
@@ -243,8 +242,8 @@ def replace_code(  # noqa: PLR0913 - the officer's choices
     )
 
 
-def _join_renewals(electorate: SetElectorate, default: Renewal, renewals: Renewals) -> Renewal:
-    """Return one outcome for a set. In `renewals`, leave only the parts that it does not cover."""
+def _join_renewals(electorate: Electorate, default: Renewal, renewals: Renewals) -> Renewal:
+    """Return one outcome for all parts. In `renewals`, leave only those that it does not cover."""
     part_names = {part.name for part in electorate.parts}
     of_parts = [renewal for renewal in renewals if renewal.name in part_names]
     if not of_parts:

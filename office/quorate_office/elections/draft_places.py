@@ -24,7 +24,7 @@ class UnseenDraftError(LocalError):
         self.draft = draft
 
 
-def save_set(  # noqa: PLR0913 - a draft, and where it was before
+def save_file(  # noqa: PLR0913 - a draft, and where it was before
     client: Client,
     folder: Path,
     written: WrittenElection,
@@ -33,10 +33,12 @@ def save_set(  # noqa: PLR0913 - a draft, and where it was before
     file: str,
     replaces: bytes,
 ) -> Path:
-    """Write a set's file. `replaces` is the hash of the cluster's draft that the officer has seen.
+    """Write a draft's file. `replaces` is the hash of the cluster's draft that the officer saw.
 
     Raises UnseenDraftError, and FileExistsError as `save_election` does.
     """
+    if not written.is_set:
+        return drafting.save_sealed(client, folder, written, table, file=file)
     namesake = drafting.draft_or_empty(client, written.name)
     if namesake.name and namesake.definition_hash != replaces:
         raise UnseenDraftError(namesake)
@@ -47,11 +49,15 @@ def save_set(  # noqa: PLR0913 - a draft, and where it was before
     return path
 
 
-def drop_cluster_draft(client: Client, folder: Path, set_name: str, replaces: bytes) -> None:
+def drop_cluster_draft(
+    client: Client, folder: Path, written: WrittenElection, replaces: bytes
+) -> None:
     """Delete the draft that has become a set, perhaps under another name, if there is one."""
+    if not written.is_set:
+        return
     names = [draft.name for draft in client.list_drafts() if draft.definition_hash == replaces]
-    if set_name in names:
-        names = [set_name]
+    if written.name in names:
+        names = [written.name]
     if len(names) == 1:  # of several equal drafts, any may be the one that was edited
         drafting.discard(client, codes_in(folder), names[0], replaces)
 

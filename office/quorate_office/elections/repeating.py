@@ -36,12 +36,12 @@ from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.named_voters import require_election_voters
 from quorate_office.sealed.election_files import file_for, load_setup
 from quorate_office.sealed.restored import REASON
-from quorate_office.sealed.set_definitions import read_definitions
+from quorate_office.sealed.set_definitions import stored_plain_parts
 from quorate_office.terms import inherit
+from quorate_office.votes.draft_files import is_kept_in_file
 from quorate_office.votes.lookup import look_up_or_none, read_details, read_sealed
 from quorate_office.votes.vote import Vote
 from quorate_proto.signing.confusables import MAX_NAME_BYTES
-from quorate_proto.signing.encoding import from_json
 
 DAY_US = 86_400_000_000
 _WITHOUT_BOARD = {SealedStage.ANNOUNCED, SealedStage.READY, SealedStage.OPEN, SealedStage.CLOSED}
@@ -116,7 +116,8 @@ def hold_again(client: Client, folder: Path, vote: Vote) -> Repeat:
     repeat = _next_repeat(client, folder, first, wording)
     title = repeat.name if sealed else _shortened(wording.plain("repeat.title", title=first.title))
     definitions = [_definition(client, *original) for original in originals]
-    definitions += _removed_parts(folder, first)
+    stored = stored_plain_parts(folder, first)
+    definitions += [stored[part] for part in stored if part in first.removed_parts]
     written = replace(join_definitions(title, definitions), voters=voters)
     subject = wording.plain("repeat.subject", title=first.title)
     text = wording.plain("repeat.text", title=first.title)
@@ -125,15 +126,6 @@ def hold_again(client: Client, folder: Path, vote: Vote) -> Repeat:
     terms = None if sealed is None else inherited_terms(sealed.definition)
     _save(client, folder, inherit(client, folder, replace(written, name=repeat.name, sealed=terms)))
     return repeat
-
-
-def _removed_parts(folder: Path, vote: Vote) -> list[Definition]:
-    """Return the plain parts that the cluster lacks, since they were annulled without a ballot."""
-    stored = read_definitions(folder, vote.election_set) if vote.election_set else None
-    if stored is None or vote.is_sealed:
-        return []
-    by_name = dict(zip(vote.part_names, stored.parts, strict=True))
-    return [Definition.from_json(from_json(by_name[name])) for name in vote.removed_parts]
 
 
 def _shortened(text: str, room: int = 0) -> str:
@@ -194,7 +186,7 @@ def _without_withdrawn(details: ElectionDetails, question: Question) -> Question
 
 def _save(client: Client, folder: Path, written: WrittenElection) -> None:
     name = written.name
-    if written.sealed is not None or written.is_set:
+    if is_kept_in_file(written):
         text = format_election_file(
             name, written.definition, written.sealed, written.voters, written.question_groups
         )

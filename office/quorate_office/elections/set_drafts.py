@@ -29,7 +29,7 @@ from quorate_office.roll.electorates.secret import stored_ids
 from quorate_office.roll.shares.weighting import with_list_unit
 from quorate_office.roll.voter_counts import require_spelled_groups
 from quorate_office.sealed import setups
-from quorate_office.sealed.set_definitions import read_definitions
+from quorate_office.sealed.set_definitions import read_definitions, stored_plain_parts
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.sealed.signers import receipt_key_warnings
 from quorate_office.terms import require_openable
@@ -38,7 +38,7 @@ from quorate_office.votes.steps import about_part, require_announced
 from quorate_office.votes.vote import Vote
 from quorate_proto.signing.confusables import MAX_NAME_BYTES
 from quorate_proto.signing.electorate import ID_BYTES
-from quorate_proto.signing.encoding import digest, from_json
+from quorate_proto.signing.encoding import digest
 from quorate_record.anonymity import ordinary_weights_warning
 from quorate_record.crypto.trustee_keys import derive_keys
 from quorate_record.formats.definition import Definition as SealedDefinition
@@ -258,19 +258,17 @@ def _preview(part: WrittenElection, facts: ClusterFacts, voters: VoterCounts) ->
     return build_definition(part, election_id, {placeholder.name: placeholder}, with_voters)
 
 
-def was_interrupted(codes: CodeList, name: str) -> bool:
+def was_interrupted(codes: CodeList, written: WrittenElection) -> bool:
     """Return whether an attempt to announce a set has begun to write its electorates."""
-    return name in stored_ids(codes).values()
+    return written.is_set and written.name in stored_ids(codes).values()
 
 
 def copy_vote(client: Client, folder: Path, vote: Vote) -> WrittenElection:
     """Return an announced vote as an unnamed draft, with its annulled parts too."""
     require_announced(vote)
-    stored = read_definitions(folder, vote.election_set) if vote.election_set else None
-    if stored is not None and vote.is_set and not vote.is_sealed:
-        # The cluster has dropped any part that was annulled before its first ballot.
-        definitions = [Definition.from_json(from_json(part)) for part in stored.parts]
-    else:
+    # The cluster has dropped any part that was annulled before its first ballot.
+    definitions = list(stored_plain_parts(folder, vote).values())
+    if not definitions:
         definitions = [read_details(client, vote, part).definition for part in vote.parts]
     sealed = read_sealed(client, vote.parts[0])
     terms = None if sealed is None else sealed_terms(sealed.definition)

@@ -15,7 +15,7 @@ from quorate_office.mail.participation import marked_for_paper
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.electorates.announced import Electorate
-from quorate_office.roll.electorates.sets import SetElectorate, electorate_of
+from quorate_office.roll.electorates.sets import electorate_of
 from quorate_office.votes.vote import Vote
 from quorate_proto.signing.electorate import OWN_KEYS
 from quorate_proto.v1.roll_pb2 import Voter
@@ -119,7 +119,7 @@ def _join_electorate(
     if rules.is_named and logins is None:  # anybody can be added, but only a search offers that
         in_groups = set[str]()
     voted_online = electorate.voted()
-    ballots_left = electorate.ballots_left() if isinstance(electorate, SetElectorate) else None
+    ballots_left = electorate.ballots_left() or {}
     marked = (
         frozenset[str]() if vote.meeting else marked_for_paper(electorate.client, vote.standing)
     )
@@ -136,7 +136,7 @@ def _join_electorate(
         has_voted = None
         if voted_online is not None:
             has_voted = login in voted_online or on_paper
-        is_halfway = ballots_left is not None and bool(ballots_left.get(login))
+        is_halfway = bool(ballots_left.get(login))
         joined.append(
             replace(
                 person, entry=entry, has_voted=has_voted, on_paper=on_paper, is_halfway=is_halfway

@@ -11,7 +11,6 @@ Translations are in `quorate_office.i18n`.
 
 import math
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from datetime import datetime
 
 from babel.lists import format_list
 from babel.numbers import format_decimal, get_decimal_symbol, get_group_symbol
@@ -652,10 +651,6 @@ class Wording:
     def names(self, names: Sequence[str]) -> Markup:
         """Format a list of names, such as `Ann, Ben and Cyn`."""
         return Markup(format_list([_isolate(name) for name in names], locale=self._locale))  # noqa: S704 - of escaped names
-
-    def format_time(self, at: datetime) -> Markup:
-        """Return a time: Thursday, 31 January 2030, 20:00 CET."""
-        return escape(format_time(at, self._language))
 
     def format_duration(self, seconds: int) -> Markup:
         """Format a duration in the largest unit that divides it, such as `36 hours`.

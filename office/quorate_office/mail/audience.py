@@ -43,7 +43,6 @@ from quorate_office.results.rounds import with_rounds
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
-from quorate_office.roll.electorates.sets import SetElectorate
 from quorate_office.terms import of_draft, with_usual_access
 from quorate_office.votes.lookup import look_up, read_details, read_sealed
 from quorate_office.votes.steps import require_announced
@@ -277,7 +276,7 @@ def _with_corrections(
 def with_ballots_left(book: AddressBook, audience: Audience) -> Audience:
     """Add what the readers of a set's reminder have left. Only sending needs that."""
     election_set = audience.election.election_set
-    if election_set is None or not isinstance(book.electorate, SetElectorate):
+    if election_set is None or book.electorate is None:
         return audience
     titles = {part.name: part.title for part in election_set.parts}
     left = book.electorate.ballots_left() or {}

@@ -12,8 +12,10 @@ from typing import NamedTuple
 
 from quorate_client import ElectionSet, LocalError
 from quorate_client.files.io import read_file
+from quorate_counting.definition import Definition as PlainDefinition
 from quorate_office.sealed.setup_folder import put_document
 from quorate_office.store.schema.documents import MAX_DOCUMENT_BYTES
+from quorate_office.votes.vote import Vote
 from quorate_proto.signing.encoding import FieldReader, from_json, to_json
 from quorate_record.formats.definition import Definition
 
@@ -45,6 +47,15 @@ def read_definitions(folder: Path, election_set: ElectionSet) -> SetDefinitions 
         if hashes == [part.definition_hash for part in terms.parts]:
             return SetDefinitions(fields.text("file"), parts)
     return None
+
+
+def stored_plain_parts(folder: Path, vote: Vote) -> dict[str, PlainDefinition]:
+    """Return the stored definitions of a plain set by name, also of parts that are gone."""
+    stored = read_definitions(folder, vote.election_set) if vote.election_set else None
+    if stored is None or not vote.is_set or vote.is_sealed:
+        return {}
+    definitions = [PlainDefinition.from_json(from_json(part)) for part in stored.parts]
+    return dict(zip(vote.part_names, definitions, strict=True))
 
 
 def _file_of(folder: Path, name: str) -> Path:

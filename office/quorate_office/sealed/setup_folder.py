@@ -39,6 +39,7 @@ from quorate_office.store.schema.documents import (
 )
 from quorate_office.store.schema.table import Table, is_document
 from quorate_office.terms import settle_file
+from quorate_office.votes.draft_files import is_kept_in_file
 from quorate_record.formats.definition import ID_BYTES, Definition, Trustee
 from quorate_record.formats.setup import (
     Accept,
@@ -132,7 +133,7 @@ class SetupFolder:
     def written(self) -> WrittenElection:
         """Read a sealed election or any set, and settle its terms. Raises LocalError."""
         written = read_election_file(self.file)
-        if written.sealed is None and not written.is_set:
+        if not is_kept_in_file(written):
             raise self._not_sealed()
         return with_list_unit(settle_file(written, self.definition()), self.codes)
 

@@ -10,6 +10,11 @@ MAX_FILES = 100
 FILE_SUFFIX = ".toml"
 
 
+def is_kept_in_file(written: WrittenElection) -> bool:
+    """Return whether a draft's home is its file. That of any other draft is the cluster."""
+    return written.sealed is not None or written.is_set
+
+
 def unannounced_files(folder: Path, announced: Collection[str]) -> dict[str, WrittenElection]:
     """Return the drafts by their files' names, except those whose name is in `announced`."""
     elections = dict[str, WrittenElection]()
@@ -18,7 +23,6 @@ def unannounced_files(folder: Path, announced: Collection[str]) -> dict[str, Wri
             written = read_election_file(path)
         except LocalError:
             continue  # not an election file, or being edited
-        has_file = written.sealed is not None or written.is_set
-        if has_file and written.name not in announced:
+        if is_kept_in_file(written) and written.name not in announced:
             elections[path.name] = written
     return elections

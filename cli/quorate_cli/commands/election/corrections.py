@@ -32,7 +32,6 @@ from quorate_office.roll import members
 from quorate_office.roll.credentials import CODES_FILE, CodeList
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates.announced import Electorate, Replaced
-from quorate_office.roll.electorates.sets import SetElectorate
 from quorate_office.roll.latecomers import second_ballots
 from quorate_office.roll.voter_counts import list_scale
 from quorate_office.votes.lookup import look_up
@@ -95,14 +94,13 @@ def admit(  # noqa: PLR0913 - a new member has that many properties
         if weight:
             scale = list_scale(Directory(client, code_list))
             console.print_note(part_note(votes, scale._replace(total=scale.total + votes)))
-        if new or _lacks_ballot(electorate, login):
+        if new or electorate.lacks_ballot(login):
             warn_of_kept_ballots(login, second_ballots(client, vote, login))
             confirm(f"Let {login} vote in {election}? This cannot be undone.", yes=yes)
             vote = look_up(client, vote.name, meetings=True)  # it may have ended meanwhile
         with changing_roll(settings):
             member, is_new = corrections.admit(client, code_list, vote, login, new=new_member)
-        if isinstance(electorate, SetElectorate):
-            print_other_ballots(member.login_id, electorate.other_ballots(member.login_id))
+        print_other_ballots(member.login_id, electorate.other_ballots(member.login_id))
     if is_new:
         outcome = "DONE"
         message = f"admitted: {member.display_name} can vote in {election}"
@@ -112,12 +110,6 @@ def admit(  # noqa: PLR0913 - a new member has that many properties
     document = {"election": election, "outcome": outcome, "voter": member.login_id}
     advice = _how_to_invite(settings, code_list, electorate.name, member.login_id)
     console.print_result(document, message, advice, as_json=settings.json)
-
-
-def _lacks_ballot(electorate: Electorate, login: str) -> bool:
-    if isinstance(electorate, SetElectorate):
-        return any(member.login_id == login for member in electorate.missing())
-    return not any(electorate.entries([login]))
 
 
 def _find_member(electorate: Electorate, name: str) -> str:

@@ -4,7 +4,7 @@ They are `voters`, `codes`, `electorate`, `link` and `disclose`. An election's e
 list of voters, which is fixed when it is announced.
 """
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Annotated
@@ -18,7 +18,6 @@ from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
 from quorate_client import Client, LocalError
 from quorate_client.files.output import write_output
-from quorate_counting.display import quoted
 from quorate_counting.shares import WeightUnit
 from quorate_office.elections import corrections
 from quorate_office.letters.mailing import parse_root_url
@@ -26,7 +25,6 @@ from quorate_office.organisation.operator_site import refuse_other_site
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.electorates import export
 from quorate_office.roll.electorates.announced import Electorate
-from quorate_office.roll.electorates.sets import SetElectorate
 from quorate_office.roll.shares.units import weight_unit
 from quorate_office.votes.lookup import look_up
 from quorate_proto.v1.roll_pb2 import Voter
@@ -67,13 +65,6 @@ def _marked(client: Client, electorate: Electorate) -> set[str] | None:
     return marked
 
 
-def _disputed(electorate: Electorate, election: str, entries: Iterable[Voter]) -> set[str]:
-    if isinstance(electorate, SetElectorate):
-        of_parts = [_disputed(part, part.name, part.entries()) for part in electorate.parts]
-        return set[str]().union(*of_parts)
-    return {entry.name for entry in entries if election in entry.disputed_in}
-
-
 @with_settings
 def voters(settings: Settings, election: ElectionArgument, codes: CodesOption = None) -> None:
     """List an election's voters, who of them has voted, and the members who are not among them.
@@ -90,12 +81,11 @@ def voters(settings: Settings, election: ElectionArgument, codes: CodesOption = 
         voted = None if is_meeting else electorate.voted(election)
         entries = list(electorate.entries())
         missing = electorate.missing()
-        left = electorate.ballots_left() if isinstance(electorate, SetElectorate) else None
         participation = _Participation(
             voted,
             marked=None if electorate.is_meeting else _marked(client, electorate),
-            disputed=_disputed(electorate, election, entries),
-            left=left,
+            disputed=electorate.disputed(election, entries),
+            left=electorate.ballots_left(),
         )
     is_weighted = any(entry.weight > 1 for entry in entries)
     unit = weight_unit(electorate.codes) if is_weighted else WeightUnit()
@@ -177,9 +167,6 @@ def electorate_(settings: Settings, election: ElectionArgument, output: OutputOp
     with settings.client() as client:
         vote = look_up(client, election, meetings=True)
         electorate = corrections.require_electorate(client, load_codes(None), vote)
-        if isinstance(electorate, SetElectorate):
-            parts = ", ".join(quoted(part.name) for part in electorate.parts)
-            raise LocalError(f"each part has its own record and voters; name one of these: {parts}")
         entries = electorate.entries_with_erased()
     unit = weight_unit(electorate.codes)
     write_output(output, export.format_for_auditors(entries, unit))

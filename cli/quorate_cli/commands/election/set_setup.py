@@ -26,7 +26,6 @@ from quorate_office.sealed.election_key import ElectionKey, remember_folder
 from quorate_office.sealed.key_holder import find_key, wanted_key
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.votes.lookup import look_up
-from quorate_office.votes.steps import about_part
 from quorate_office.votes.vote import Vote
 from quorate_record.formats.definition import format_fingerprint
 
@@ -54,7 +53,7 @@ def draft_set(settings: Settings, client: Client, file: Path) -> None:
             }
             for part in reviewed.parts
         ],
-        "warnings": _warnings(reviewed),
+        "warnings": reviewed.all_warnings,
     }
     console.print_result(document, message, as_json=settings.json)
 
@@ -62,7 +61,7 @@ def draft_set(settings: Settings, client: Client, file: Path) -> None:
 def _show(settings: Settings, reviewed: SetReview) -> None:
     """Print the summary and the warnings. Raises LocalError if it cannot be announced."""
     console.print_preview(*_summary_lines(reviewed), as_json=settings.json)
-    print_warnings(_warnings(reviewed))
+    print_warnings(reviewed.all_warnings)
     reviewed.require_no_problem()
 
 
@@ -83,13 +82,6 @@ def _summary_lines(reviewed: SetReview) -> Iterator[str]:
         if number:  # all have the same
             definition = replace(definition, description="")
         yield from elections.ballot_lines(definition)
-
-
-def _warnings(reviewed: SetReview) -> list[str]:
-    warnings: list[str] = [*reviewed.warnings]
-    for part in reviewed.parts:
-        warnings += [about_part(part.written.name, warning) for warning in part.warnings]
-    return warnings
 
 
 def announce_file(
@@ -135,8 +127,7 @@ def announce_file(
         words = passphrase or key_holder.read_passphrase(words_from)
         key = ElectionKey.at(folder, key_id)
         copy_facts = key_holder.save_copies(folder, key, name, copies, words)
-    warnings = _warnings(reviewed)
-    _print_announced(settings, vote, warnings, copy_facts, is_new=not reviewed.is_done)
+    _print_announced(settings, vote, reviewed.all_warnings, copy_facts, is_new=not reviewed.is_done)
 
 
 def announce_named(

@@ -93,6 +93,13 @@ class Synced(NamedTuple):
     """The members whose entries could not follow the roll yet."""
 
 
+class OtherBallots(NamedTuple):
+    """The names of the parts that have a member, though they are not for the member's group."""
+
+    blocked: list[str]
+    kept: list[str]
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Electorate:
     """An electorate, as the officers of one folder have it.
@@ -296,6 +303,23 @@ class Electorate:
         if not self.officers_see_voters and self.client.get_election(name).sealed:
             return None
         return frozenset(entry.name for entry in self.client.list_entries(self.id, voted_in=name))
+
+    def ballots_left(self) -> dict[str, list[str]] | None:
+        """Return the parts that members who have begun have left. One ballot is cast at once."""
+        return {}
+
+    def disputed(self, vote: str, entries: Iterable[Voter]) -> set[str]:
+        """Return the login ids of those among all `entries` who disown their ballot in `vote`."""
+        return {entry.name for entry in entries if vote in entry.disputed_in}
+
+    def lacks_ballot(self, login: str) -> bool:
+        """Return whether `admit` would give a member a ballot."""
+        return not any(self.entries([login]))
+
+    def other_ballots(self, login: str) -> OtherBallots:
+        """Return a member's ballots in the parts of other groups. One part has no others."""
+        del login
+        return OtherBallots(blocked=[], kept=[])
 
     def read_token(self) -> bytes:
         """Return the token for auditors' links. It is empty if anybody could always read."""

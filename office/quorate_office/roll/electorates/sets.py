@@ -14,12 +14,13 @@ from dataclasses import dataclass
 from secrets import token_bytes
 from typing import NamedTuple
 
-from quorate_client import ActionOutcome, ActionResult, Client, PutRollBatchOutcome
+from quorate_client import ActionOutcome, ActionResult, Client, LocalError, PutRollBatchOutcome
 from quorate_counting.definition import ELECTION_CODES
+from quorate_counting.display import quoted
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
-from quorate_office.roll.electorates.announced import Electorate, Replaced
+from quorate_office.roll.electorates.announced import Electorate, OtherBallots, Replaced
 from quorate_office.roll.electorates.secret import append_secret, derive_code, require_secret
 from quorate_office.roll.electorates.writing import (
     Rules,
@@ -46,13 +47,6 @@ class Ballot(NamedTuple):
     def is_blocked(self) -> bool:
         """Whether no code opens it (rule 2)."""
         return self.part.is_blocked(self.entry)
-
-
-class OtherBallots(NamedTuple):
-    """The names of the parts that have a member, though they are not for the member's group."""
-
-    blocked: list[str]
-    kept: list[str]
 
 
 def find_electorate(client: Client, codes: CodeList, name: str) -> Electorate | None:
@@ -132,6 +126,11 @@ class SetElectorate(Electorate):
         for ballots in self.ballots(only).values():
             yield _newest(ballots).entry
 
+    def entries_with_erased(self) -> list[Voter]:
+        """Raise LocalError, since a set has no record."""
+        parts = ", ".join(quoted(part.name) for part in self.parts)
+        raise LocalError(f"each part has its own record and voters; name one of these: {parts}")
+
     def letters(self, only: Iterable[str] | None = None) -> list[Letter]:
         """Return one letter for each member."""
         entries_by_part = defaultdict[bytes, list[Voter]](list)
@@ -185,6 +184,15 @@ class SetElectorate(Electorate):
             login: [part.name for part, _ in ballots[login] if login not in voted_by_part[part.id]]
             for login in have_begun & ballots.keys()
         }
+
+    def disputed(self, vote: str, entries: Iterable[Voter]) -> set[str]:
+        """Return the login ids of those who disown their ballot in any part."""
+        del vote, entries  # a member's entry is that of one part
+        return {login for part in self.parts for login in part.disputed(part.name, part.entries())}
+
+    def lacks_ballot(self, login: str) -> bool:
+        """Return whether a member lacks any ballot of their group."""
+        return any(member.login_id == login for member in self.missing())
 
     def other_ballots(self, login: str) -> OtherBallots:
         """Return what has become of a member's ballots in the parts of other groups."""

@@ -35,6 +35,7 @@ from quorate_office.refusal import Refused
 from quorate_office.roll import named_voters
 from quorate_office.roll.shares.units import UnitError
 from quorate_office.sealed.election_files import load_setup
+from quorate_office.votes.draft_files import is_kept_in_file
 from quorate_office.votes.lookup import announced_names, look_up, look_up_or_none
 from quorate_office.votes.vote import Vote
 from quorate_proto.signing.encoding import to_base64
@@ -288,7 +289,7 @@ async def _save(ctx: DeskContext) -> Response:
     if ctx.form.is_set("voters"):
         filled = await ctx.desk.members(partial(voter_choice.with_listed_voters, filled=filled))
     election, table = read_form(filled)
-    if election.sealed or election.is_set:
+    if is_kept_in_file(election):
         return await _save_file(ctx, election, table)
     return await _save_draft(ctx, election)
 
@@ -341,9 +342,9 @@ async def _save_file(ctx: DeskContext, election: WrittenElection, table: Table) 
     seen_hash = read_seen_hash(ctx.form, "replaces")
 
     def save(client: Client) -> Path:
-        if not election.is_set:
-            return drafting.save_sealed(client, folder, election, table, file=file)
-        return draft_places.save_set(client, folder, election, table, file=file, replaces=seen_hash)
+        return draft_places.save_file(
+            client, folder, election, table, file=file, replaces=seen_hash
+        )
 
     try:
         path = await ctx.desk.run(save)
@@ -352,10 +353,9 @@ async def _save_file(ctx: DeskContext, election: WrittenElection, table: Table) 
     except FileExistsError as error:
         return await _show_conflict(ctx, error.args[0])
     await _carry_call(ctx, Source(SourceKind.FILE, path.name))
-    if election.is_set:
-        await ctx.desk.run(
-            lambda client: draft_places.drop_cluster_draft(client, folder, election.name, seen_hash)
-        )
+    await ctx.desk.run(
+        lambda client: draft_places.drop_cluster_draft(client, folder, election, seen_hash)
+    )
     return redirect("/sealed", file=path.name)
 
 

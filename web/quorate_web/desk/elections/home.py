@@ -17,7 +17,6 @@ from quorate_client import (
     MeetingSummary,
     NotFound,
     QuorateError,
-    WrittenElection,
 )
 from quorate_office.checks.continuous.troubles import Kind, Trouble
 from quorate_office.committees.register import new_year_offset_s
@@ -143,10 +142,8 @@ async def _home_page(
 ) -> HomePage:
     names = announced_names(announced)
     files = unannounced_files(ctx.desk.folder, names)
-    set_names = [written.name for written in files.values() if written.is_set]
-    interrupted = await ctx.desk.run(
-        partial(interrupted_sets, elections=announced, drafts=set_names)
-    )
+    drafted = [written.name for written in files.values()]
+    interrupted = await ctx.desk.run(partial(interrupted_sets, elections=announced, drafts=drafted))
     interrupted_names = {vote.name for vote in interrupted}
     waiting_parts = {part for vote in interrupted for part in vote.unannounced}
     elections = [
@@ -172,7 +169,7 @@ async def _home_page(
         decisions=await _decisions(ctx, announced),
         drafts=drafts,
         setups=[
-            await _setup(ctx, file, written)
+            Setup(file, written.definition.title, await was_interrupted(ctx, written))
             for file, written in files.items()
             if written.name not in interrupted_names
         ],
@@ -192,11 +189,6 @@ async def _home_page(
         freezes=await orphaned_freezes(ctx),
         removals=await untold_removals(ctx, names),
     )
-
-
-async def _setup(ctx: DeskContext, file: str, written: WrittenElection) -> Setup:
-    is_interrupted = written.is_set and await was_interrupted(ctx, written.name)
-    return Setup(file, written.definition.title, is_interrupted)
 
 
 def _settings_error(ctx: DeskContext) -> Text | None:

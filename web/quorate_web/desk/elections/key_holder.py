@@ -209,7 +209,7 @@ async def _show_draft(
         summary_id=summary_id,
         is_checked=key is not None and summary_id in {ctx.query("saved"), ctx.form.value("saved")},
         is_frozen=setup.definition() is not None,
-        is_interrupted=written.is_set and await was_interrupted(ctx, written.name),
+        is_interrupted=await was_interrupted(ctx, written),
         has_key=key is not None,
         lacks_key=lacks_key,
         is_kept=is_kept,

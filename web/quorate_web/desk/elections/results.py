@@ -32,33 +32,21 @@ from quorate_web.server.remarks import remarks_for
 from quorate_web.server.request import redirect
 
 
-@dataclass(frozen=True, kw_only=True)
-class ResultPage(Page):
-    """A result with every round of its count."""
-
-    template = "desk/elections/result.html"
-
-    name: str
-    publication: Publication
-    questions: Sequence[Section]
-    remarks: Sequence[str]
-
-
 class PartResult(NamedTuple):
-    """One part of a set: its result, or a `note` on why it has none."""
+    """One part of a vote: its result, or a `note` on why it has none."""
 
     title: str
-    name: str = ""
+    publication: Publication | None = None
     questions: Sequence[Section] = ()
     remarks: Sequence[str] = ()
     note: str = ""
 
 
 @dataclass(frozen=True, kw_only=True)
-class SetResultPage(Page):
-    """The results of all parts of a set."""
+class ResultPage(Page):
+    """The result of each part of a vote, with every round of its count."""
 
-    template = "desk/elections/set_result.html"
+    template = "desk/elections/result.html"
 
     name: str
     title: str
@@ -90,16 +78,10 @@ async def result(ctx: DeskContext) -> Response:
     parts = [
         PartResult(part.title, note=part.describe(ctx.gettext))
         if isinstance(part, AnnulledPart)
-        else PartResult(part.title, part.name, sections(part, ctx.gettext), remarks_for(ctx, part))
+        else PartResult(part.title, part, sections(part, ctx.gettext), remarks_for(ctx, part))
         for part in published
     ]
-    publication = published[0]
-    if vote.is_set or isinstance(publication, AnnulledPart):
-        return ctx.render_page(SetResultPage(name=name, title=vote.title, part_results=parts))
-    page = ResultPage(
-        name=name, publication=publication, questions=parts[0].questions, remarks=parts[0].remarks
-    )
-    return ctx.render_page(page)
+    return ctx.render_page(ResultPage(name=name, title=vote.title, part_results=parts))
 
 
 @desk_page

@@ -83,7 +83,7 @@ async def _show_draft(ctx: DeskContext, file: str, *, unsure: bool = False) -> R
         preflight=await check_before_opening(ctx, written.definition.groups, _draft_url(file)),
         problem=problem,
         seen="" if review is None else review.seen,
-        is_interrupted=await was_interrupted(ctx, written.name),
+        is_interrupted=await was_interrupted(ctx, written),
         unsure=unsure,
     )
     return ctx.render_page(page, 422 if unsure else 200)

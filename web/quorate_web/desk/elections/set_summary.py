@@ -84,11 +84,13 @@ async def review_set(ctx: DeskContext, setup: SetupFolder) -> tuple[SetReview | 
     return review, None
 
 
-async def was_interrupted(ctx: DeskContext, name: str) -> bool:
+async def was_interrupted(ctx: DeskContext, written: WrittenElection) -> bool:
     """Return whether an attempt to open a set has stopped before the cluster got any ballot."""
-    if progress.is_running(ctx, name):
+    if progress.is_running(ctx, written.name):
         return False
     try:
-        return await asyncio.to_thread(lambda: set_drafts.was_interrupted(ctx.desk.codes(), name))
+        return await asyncio.to_thread(
+            lambda: set_drafts.was_interrupted(ctx.desk.codes(), written)
+        )
     except LocalError:  # the members' pages report a damaged code list
         return False
