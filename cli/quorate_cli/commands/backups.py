@@ -33,7 +33,8 @@ from quorate_cli.options.common import (
 )
 from quorate_cli.options.off_site import ask_target
 from quorate_cli.output import console
-from quorate_cli.output.backups import contents_json, contents_lines, pluralize, shown_path
+from quorate_cli.output.backups import contents_json, contents_lines, shown_path
+from quorate_cli.output.console import counted
 from quorate_cli.output.times import format_iso, format_time
 from quorate_cli.output.tolerant_console import TolerantConsole
 from quorate_client import LocalError, Profile, QuorateError, event_loop
@@ -236,12 +237,12 @@ def _made_line(result: BackupMade) -> str:
     keys = f"receipt keys: {', '.join(result.receipt_keys) or 'none'}"
     line = f"written and verified: {result.backup.path} ({keys})"
     if result.deleted:
-        line += f"; deleted {pluralize(len(result.deleted), 'older backup')}"
+        line += f"; deleted {counted(len(result.deleted), 'older backup')}"
     return line
 
 
 def _copied_line(copy: CopyMade) -> str:
-    deleted = f"; deleted {pluralize(copy.deleted, 'older file')} there" if copy.deleted else ""
+    deleted = f"; deleted {counted(copy.deleted, 'older file')} there" if copy.deleted else ""
     return f"copied and verified: {copy.target}/{copy.backup.path.name}{deleted}"
 
 
@@ -344,7 +345,7 @@ def _intact_lines(backups: Sequence[StoredBackup], *, is_decrypted: bool) -> lis
     if age == "0":
         age = "0s"
     return [
-        f"{pluralize(len(backups), 'backup')} {state}",
+        f"{counted(len(backups), 'backup')} {state}",
         f"the newest is from {format_time(made_at)}, {age} ago",
     ]
 
@@ -445,7 +446,7 @@ def restore_desk(
     identity = load_identity(key)
     restored = desk_restore.restore_desk(backup_source(source), identity, folder)
     files = restored.files
-    lines = [f"restored {pluralize(len(files), 'file')} to {folder}, from {restored.backup}"]
+    lines = [f"restored {counted(len(files), 'file')} to {folder}, from {restored.backup}"]
     if folder / KEY_FILE in files:
         lines.append("it is shared: a desk that starts there takes the rest from the cluster")
     if any(path.parent == folder / REGISTRAR for path in files):

@@ -547,7 +547,7 @@ def _warn_about_sharing(folder: Path, sharing_status: "Status") -> None:
 def _default_folder(settings: Settings) -> Path:
     """Return the current folder, or on a server its desk's, unless the current one has a desk."""
     from quorate_office.accounts.store import FILE_NAME
-    from quorate_office.checks.on_demand import is_officers_folder
+    from quorate_office.roll.credentials import is_officers_folder
 
     with suppress(OSError):
         if is_officers_folder(Path()) or Path(FILE_NAME).exists() or Path(KEY_FILE).exists():

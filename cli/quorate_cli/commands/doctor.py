@@ -22,7 +22,8 @@ from quorate_cli.options.on_server import as_owner_of, is_servers_desk, uses_ser
 from quorate_cli.options.root import CLUSTER_VARIABLE
 from quorate_cli.output import console
 from quorate_client import LocalError, QuorateError
-from quorate_office.checks.on_demand import FolderReport, check_folder, is_officers_folder
+from quorate_office.checks.on_demand import FolderReport, check_folder
+from quorate_office.roll.credentials import is_officers_folder
 from quorate_operations import packaged
 from quorate_operations.doctor import (
     DoctorReport,

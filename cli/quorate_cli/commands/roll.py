@@ -13,7 +13,7 @@ from quorate_cli.options.actions import interrupt_hint
 from quorate_cli.options.common import Settings, with_settings
 from quorate_cli.options.root import file_name
 from quorate_cli.output import console
-from quorate_cli.output.roll import counted
+from quorate_cli.output.console import counted
 from quorate_client import (
     LocalError,
 )

@@ -14,9 +14,9 @@ from quorate_cli.options.import_questions import Interview, parse_people
 from quorate_cli.options.root import file_name
 from quorate_cli.output import console
 from quorate_cli.output import roll as output
+from quorate_cli.output.console import counted
 from quorate_cli.output.outcomes import CommandInterrupted, Rejected, outcome_message
 from quorate_cli.output.progress import count_progress
-from quorate_cli.output.roll import counted
 from quorate_client import (
     Client,
     LocalError,

@@ -4,6 +4,7 @@ from dataclasses import replace
 from datetime import UTC, datetime
 from pathlib import Path
 
+from quorate_cli.output.console import counted
 from quorate_cli.output.times import format_iso, format_time
 from quorate_client import Backup
 from quorate_operations.backups.off_site import LABEL
@@ -15,12 +16,6 @@ RESUME_ADVICE = (
     "the desk sends no mail until an officer puts it into service (`quorate desk resume`)"
 )
 _MAX_LISTED = 20  # elections that a message names
-
-
-def pluralize(number: int, noun: str) -> str:
-    """Return a number with its noun, such as `1 voter` or `2 voters`."""
-    ending = "" if number == 1 else "s"
-    return f"{number:,} {noun}{ending}"
 
 
 def shown_path(path: Path) -> str:
@@ -80,9 +75,9 @@ def contents_json(contents: StateSummary) -> dict[str, object]:
 def contents_lines(contents: StateSummary) -> list[str]:
     """Return the totals of a backup's contents, and a line for each election that was open."""
     open_elections = contents.open_elections
-    voters = pluralize(contents.voters, "voter")
-    ballots = pluralize(contents.ballots, "ballot")
-    elections = pluralize(len(contents.elections), "election")
+    voters = counted(contents.voters, "voter")
+    ballots = counted(contents.ballots, "ballot")
+    elections = counted(len(contents.elections), "election")
     lines = [
         f"{voters} on the roll, {ballots} in {elections}, {len(open_elections)} of them open then"
     ]
@@ -98,7 +93,7 @@ def contents_lines(contents: StateSummary) -> list[str]:
 
 
 def _open_election_line(election: ElectionSummary, now: datetime, *, sealed: bool) -> str:
-    ballots = pluralize(election.ballots, "ballot")
+    ballots = counted(election.ballots, "ballot")
     if sealed:
         return f"{election.name}: {ballots}; sealed, so a restored cluster cannot finish it"
     if election.end_time <= now:
@@ -171,7 +166,7 @@ def desk_lines(restored: Restored, folder: Path | None) -> list[str]:
         return ["the backup has none of the desk's files"] if folder else []
 
     if folder is not None:
-        line = f"{pluralize(restored.desk_files, 'file')} of the desk restored to {folder}"
+        line = f"{counted(restored.desk_files, 'file')} of the desk restored to {folder}"
         if is_shared:
             line += "; a desk that starts there takes the rest from the cluster"
     elif is_shared:
@@ -219,8 +214,8 @@ def _loss_summary(backup: Backup, lost: StateDifference | None) -> str:
     if not (lost.ballots or lost.elections or lost.voters):
         return f"the old cluster has no ballot, election or voter that came after {made_at}"
     counts = [
-        pluralize(lost.ballots, "ballot"),
-        pluralize(lost.elections, "election"),
-        pluralize(lost.voters, "voter"),
+        counted(lost.ballots, "ballot"),
+        counted(lost.elections, "election"),
+        counted(lost.voters, "voter"),
     ]
     return f"not in it, because they came after {made_at}: {', '.join(counts)}"

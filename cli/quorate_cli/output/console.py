@@ -244,3 +244,9 @@ def _escape_for_shell(char: str) -> str:
         raw = char.encode()
     # Always three digits: a digit that follows is a character of its own.
     return "".join(f"\\{byte:03o}" for byte in raw)
+
+
+def counted(number: int, noun: str) -> str:
+    """Return a number with its noun, such as `1 voter` or `2 voters`."""
+    ending = "" if number == 1 else "s"
+    return f"{number:,} {noun}{ending}"

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from quorate_cli.output import console
 from quorate_cli.output.codes import print_renewals
-from quorate_cli.output.console import command_line, with_names
+from quorate_cli.output.console import command_line, counted, with_names
 from quorate_cli.output.readings import readings_table
 from quorate_client import PutRollBatchOutcome
 from quorate_common.system import quote_word
@@ -28,12 +28,6 @@ MAX_LISTED = 20
 _MAX_COMPARED = 200
 """The most new and missing names that are printed for the officer to compare."""
 _MAX_NAMES_LISTED = 5
-
-
-def counted(number: int, noun: str) -> str:
-    """Return a number with its noun."""
-    ending = "" if number == 1 else "s"
-    return f"{number:,} {noun}{ending}"
 
 
 def describe_weight(weight: int, unit: WeightUnit) -> str:

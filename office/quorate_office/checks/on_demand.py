@@ -84,11 +84,6 @@ class FolderReport:
         return sha256(repr(codes).encode()).hexdigest()
 
 
-def is_officers_folder(folder: Path) -> bool:
-    """Return whether a folder has anything for `check_folder`."""
-    return any((folder / name).exists() for name in (STORE_FILE, CODES_FILE))
-
-
 def count_mailings(folder: Path) -> int:
     """Return a store's number of mailings, whose records take most of a check's time.
 

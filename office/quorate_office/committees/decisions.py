@@ -25,6 +25,7 @@ from quorate_office.roll.directory import Directory
 from quorate_office.roll.member_sets import MemberSet, MemberSets
 from quorate_office.store.locks import retrying
 from quorate_office.terms import with_usual_access
+from quorate_office.votes.lookup import election_or_empty
 
 RULES: Mapping[str, Table | None] = {
     "voting": None,
@@ -187,7 +188,7 @@ def _free_name(directory: Directory, proposal: Proposal) -> str:
     """Return the first name that is unused, or whose election is still open (rule 2)."""
 
     def is_usable(name: str) -> bool:
-        election = drafting.election_or_empty(directory.client, name)
+        election = election_or_empty(directory.client, name)
         return not election.name or election.state == ElectionState.OPEN
 
     return next(name for name in _names_for(proposal) if is_usable(name))

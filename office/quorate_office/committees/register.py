@@ -30,12 +30,12 @@ from quorate_office.results.named_votes import describe_roll_call, find_roll_cal
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_table import escape_formulas
 from quorate_office.roll.directory import Directory
+from quorate_office.votes.vote import RUNNING
 from quorate_proto.v1.election_pb2 import Decision, ListDecisionsResponse
 
 MAX_SEARCH_CHARS = 256
 _MAX_MEMBERS_SEARCHED = 5
 _PAGE_SIZE = 200
-_RUNNING = {ElectionState.ANNOUNCED, ElectionState.OPEN}
 
 
 class Selection(NamedTuple):
@@ -177,7 +177,7 @@ def read_record(  # noqa: PLR0913 - a decision, and how to write it
         for index, question in enumerate(definition.questions)
     ]
     is_title_repeated = one_line(items[0].wording).startswith(definition.title.rstrip(".… "))
-    has_closed = election.state not in {*_RUNNING, ElectionState.ANNULLED}
+    has_closed = election.state not in {*RUNNING, ElectionState.ANNULLED}
     opened_us = max(election.open_time.ToMicroseconds(), election.announce_time.ToMicroseconds())
     return Record(
         name=decision.name,

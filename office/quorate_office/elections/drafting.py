@@ -51,9 +51,9 @@ from quorate_office.roll.shares.weighting import with_list_unit
 from quorate_office.roll.voter_counts import count_voters, count_weights, require_spelled_groups
 from quorate_office.sealed.election_files import save_election
 from quorate_office.sealed.setups import is_taken
+from quorate_office.votes.lookup import election_or_empty
 from quorate_proto.signing.electorate import ID_BYTES
 from quorate_proto.signing.encoding import digest, from_json, to_json
-from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.office_pb2 import Draft
 
 _DONE = ActionResult(ActionOutcome.DONE)
@@ -88,14 +88,6 @@ def settled_draft(client: Client, folder: Path, draft: Draft) -> Draft:
     settled.definition = to_json(written.definition.as_json())
     settled.definition_hash = hash_of(written.definition)
     return settled
-
-
-def election_or_empty(client: Client, name: str) -> Election:
-    """Return an election, or one without a name if there is none."""
-    try:
-        return client.get_election(name)
-    except NotFound:
-        return Election()
 
 
 def require_free_name(client: Client, name: str) -> None:

@@ -21,7 +21,7 @@ from quorate_client import (
 )
 from quorate_common.messages import Message
 from quorate_office.elections.closing import objection_to_closing
-from quorate_office.elections.drafting import draft_or_empty, election_or_empty
+from quorate_office.elections.drafting import draft_or_empty
 from quorate_office.elections.status import Status
 from quorate_office.refusal import (
     Refused,
@@ -35,7 +35,7 @@ from quorate_office.sealed.election_key import ElectionKey
 from quorate_office.sealed.key_holder import check_and_publish, is_key_spent, wanted_key
 from quorate_office.sealed.setups import require_sealed
 from quorate_office.store.database import expect_change
-from quorate_office.votes.lookup import look_up_or_none, read_sealed
+from quorate_office.votes.lookup import election_or_empty, look_up_or_none, read_sealed
 from quorate_office.votes.steps import for_each_part, require_announced, require_whole
 from quorate_office.votes.vote import Vote
 from quorate_proto.v1.election_pb2 import Election

@@ -19,11 +19,12 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
-from quorate_client import Client, ElectionState, NotFound
+from quorate_client import Client, ElectionState
 from quorate_office.mail.queue import Kind, MailQueue
 from quorate_office.mail.runs import Runs
 from quorate_office.store.database import Store
 from quorate_office.store.locks import retrying
+from quorate_office.votes.lookup import election_or_empty
 from quorate_office.votes.vote import Vote
 from quorate_proto.v1.election_pb2 import Election
 
@@ -103,7 +104,7 @@ def note_due_mail(client: Client, folder: Path) -> None:
     """Note a run for each mail that is due, and drop those that never will be."""
     with Store(folder, create=False) as store:
         for row in _rows(store):
-            election = _election_or_empty(client, row.election)
+            election = election_or_empty(client, row.election)
             retrying(partial(_advance, store, row, election))
 
 
@@ -113,17 +114,10 @@ def resume_unreachable(client: Client, folder: Path) -> bool:
     has_noted = False
     with Store(folder, create=False) as store:
         for name, kind in store.query(query, ("mail-unreachable", "microsoft-unreachable")):
-            if kind in {*_DUE_IN, Kind.REMINDER} and _election_or_empty(client, name).is_decision:
+            if kind in {*_DUE_IN, Kind.REMINDER} and election_or_empty(client, name).is_decision:
                 retrying(partial(Runs(store).add, name, Kind(kind), is_left=True))
                 has_noted = True
     return has_noted
-
-
-def _election_or_empty(client: Client, name: str) -> Election:
-    try:
-        return client.get_election(name)
-    except NotFound:
-        return Election()
 
 
 def _rows(store: Store) -> list[_Row]:

@@ -28,6 +28,7 @@ from quorate_office.organisation.mail_account import SettingError
 from quorate_office.roll.cards import unended_meetings
 from quorate_office.store.locks import retrying
 from quorate_office.votes.lookup import look_up, running_votes
+from quorate_office.votes.vote import RUNNING
 
 MAX_REMINDERS = 10
 
@@ -92,7 +93,7 @@ class Reminders:
                 return []
             states = _states(client, names)
             for name in names:
-                if states.get(name) not in {ElectionState.OPEN, ElectionState.ANNOUNCED}:
+                if states.get(name) not in RUNNING:
                     _drop_schedule(client, queue, name)
         open_names = [name for name in names if states.get(name) == ElectionState.OPEN]
         return [Request(name, Kind.REMINDER, again=True) for name in open_names]

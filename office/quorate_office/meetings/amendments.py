@@ -27,12 +27,12 @@ from quorate_counting.publishing.sentences import Translate
 from quorate_office.meetings.minutes_notes import (
     amended_field,
     earlier_field,
-    has_store,
     read_notes,
     save_notes,
     wording_of,
 )
 from quorate_office.results.fetching import find_publication
+from quorate_office.roll.credentials import is_officers_folder
 from quorate_office.votes.agenda_numbers import amendments_to, holdings_of, vote_numbers
 
 log = logging.getLogger(__name__)
@@ -190,7 +190,7 @@ def note_rewording(
     client: Client, folder: Path, meeting: Meeting, motion: MeetingVote, new: VoteDraft
 ) -> None:
     """Apply rule 2, once `new` has replaced the draft of `motion`."""
-    if wording_of(new) == wording_of(motion.draft) or not has_store(folder):
+    if wording_of(new) == wording_of(motion.draft) or not is_officers_folder(folder):
         return
     amendments = read_amendments(client, folder, meeting, motion)
     adopted = [amendment for amendment in amendments if amendment.outcome == Outcome.ADOPTED]

@@ -23,7 +23,6 @@ from quorate_client import (
 )
 from quorate_client.errors import local_error
 from quorate_office.election_toml import require_true_candidates
-from quorate_office.elections.drafting import election_or_empty
 from quorate_office.mail.mailings import take_up_invitation
 from quorate_office.meetings import roll_calls
 from quorate_office.meetings.codes import creating, follow_members
@@ -38,6 +37,7 @@ from quorate_office.meetings.weighting import (
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.shares.units import check_rules, with_unit_of
 from quorate_office.terms import NOTHING_CHOSEN, Chosen, settle_meeting
+from quorate_office.votes.lookup import election_or_empty
 from quorate_record.meetings import MAX_MEETING_VOTES, MeetingTerms, VoteDraft
 
 _PAGE_SIZE = 1000

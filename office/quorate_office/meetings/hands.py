@@ -41,7 +41,6 @@ from quorate_counting.questions import Question
 from quorate_counting.rules import Presence
 from quorate_counting.shares import WeightUnit
 from quorate_office.elections.closing import Doubt
-from quorate_office.elections.drafting import election_or_empty
 from quorate_office.meetings import doubts, exclusions, guards, votes
 from quorate_office.meetings.codes import follow_members
 from quorate_office.meetings.later_changes import changes_since, have_members_changed
@@ -56,6 +55,7 @@ from quorate_office.roll.shares.reading import Scale, as_message, read_share
 from quorate_office.roll.shares.units import share_settings
 from quorate_office.terms import require_vote_weighting
 from quorate_office.votes.agenda_numbers import amended_motion
+from quorate_office.votes.lookup import election_or_empty
 from quorate_record.meetings import MAX_MEETING_VOTES, EntitledSet, Proxy
 from quorate_record.offline_votes import Hands, measures_of
 

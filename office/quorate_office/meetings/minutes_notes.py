@@ -11,7 +11,7 @@ from pathlib import Path
 from quorate_client import Client, LocalError, Meeting, MeetingVote, VoteDraft
 from quorate_client.errors import local_error
 from quorate_counting.display import visible
-from quorate_office.roll.credentials import CODES_FILE
+from quorate_office.roll.credentials import is_officers_folder
 from quorate_office.roll.former_names import meeting_row
 from quorate_office.store.database import STORE_FILE, Store
 
@@ -69,11 +69,6 @@ def whole_wording_of(draft: VoteDraft) -> str:
     return wording
 
 
-def has_store(folder: Path) -> bool:
-    """Return whether this is an officer's folder, and not just any that a command runs in."""
-    return any((folder / name).exists() for name in (STORE_FILE, CODES_FILE))
-
-
 def keep_wording(
     client: Client, folder: Path, meeting: Meeting, vote: MeetingVote, new: VoteDraft
 ) -> None:
@@ -81,7 +76,7 @@ def keep_wording(
     old_wording = wording_of(vote.draft)
     if old_wording == wording_of(new) or vote.opened_us or not new.questions:
         return
-    if not has_store(folder):
+    if not is_officers_folder(folder):
         log.warning(_NOT_KEPT, vote.name, "this folder has no member list; see --codes")
         return
     try:

@@ -17,13 +17,9 @@ from quorate_counting.questions import Question
 from quorate_office.instructions.former_wordings import FormerWording, Places, save_former_wording
 from quorate_office.letters.proxy_form import newer_ballot_rules, wording_digest
 from quorate_office.meetings.amendments import read_amendments
-from quorate_office.meetings.minutes_notes import (
-    has_store,
-    keep_corrected,
-    keep_wording,
-    whole_wording_of,
-)
+from quorate_office.meetings.minutes_notes import keep_corrected, keep_wording, whole_wording_of
 from quorate_office.meetings.proxy_requests import standing_requests
+from quorate_office.roll.credentials import is_officers_folder
 from quorate_office.store.database import expect_change
 from quorate_proto.signing.folding import fold
 
@@ -143,7 +139,7 @@ def check_meaning(folder: Path, rewording: Rewording, *, is_correction: bool | N
 
 def _require_correction(folder: Path, rewording: Rewording) -> None:
     """Raise LocalError unless the instructions can stay."""
-    if not has_store(folder):
+    if not is_officers_folder(folder):
         problem = "the instructions are beside the member list, which is not here; give --codes"
         raise LocalError(problem)
     if rewording.needs_answer and rewording.follows_amendment:
@@ -181,7 +177,7 @@ def record_rewording(
     keep_wording(client, folder, meeting, vote, rewording.new)
     if not meeting.terms.max_proxies:
         return
-    if not has_store(folder):
+    if not is_officers_folder(folder):
         log.warning("any instructions of absent members for %s no longer count", vote.name)
         return
     try:

@@ -43,7 +43,7 @@ from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.store.documents import Documents
 from quorate_office.store.schema.documents import ELECTION_FILES, MAX_ELECTION_FILE_BYTES
 from quorate_office.terms import of_draft
-from quorate_office.votes.lookup import look_up, look_up_or_none, read_details
+from quorate_office.votes.lookup import election_or_empty, look_up, look_up_or_none, read_details
 from quorate_office.votes.steps import require_announced
 from quorate_office.votes.vote import Vote
 
@@ -113,7 +113,7 @@ def read_ballot(directory: Directory, source: Source, election: str = "") -> Bal
     if Documents(directory.store, ELECTION_FILES).get(source.name) is None:
         return _read_announced(directory, election) if election else None
     setup, written = load_setup(directory.store.folder, source.name)
-    if setup.definition() and drafting.election_or_empty(directory.client, written.name).name:
+    if setup.definition() and election_or_empty(directory.client, written.name).name:
         return _read_announced(directory, written.name)
     if written.is_set and look_up_or_none(directory.client, written.name):
         return _read_announced(directory, written.name, written)

@@ -23,7 +23,7 @@ from quorate_common.files.writing import is_stream
 from quorate_office.folder.exclusive import exclusively
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.stored_codes import StoredCodes
-from quorate_office.store.database import Store
+from quorate_office.store.database import STORE_FILE, Store
 from quorate_office.store.locks import lease
 from quorate_office.store.replication.errors import StoreUnavailableError
 from quorate_office.store.schema.members import OWN_LIST
@@ -366,6 +366,11 @@ def open_codes(path: Path, *, background: bool = False) -> CodeList:
     can_store = path.is_file() and not _is_stream(path) and os.access(path.parent, os.W_OK)
     store = Store(path.parent) if can_store else None
     return CodeList(path, live=True, background=background, store=store)
+
+
+def is_officers_folder(folder: Path) -> bool:
+    """Return whether this is an officer's folder, and not just any that a command runs in."""
+    return any((folder / name).exists() for name in (STORE_FILE, CODES_FILE))
 
 
 def codes_in(folder: Path) -> CodeList:

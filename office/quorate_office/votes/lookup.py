@@ -58,6 +58,14 @@ def look_up_or_none(client: Client, name: str, *, meetings: bool = False) -> Vot
     return None
 
 
+def election_or_empty(client: Client, name: str) -> Election:
+    """Return an election, or one without a name if there is none."""
+    try:
+        return client.get_election(name)
+    except NotFound:
+        return Election()
+
+
 def _find_meeting(client: Client, name: str) -> Vote | None:
     with suppress(NotFound):
         meeting = client.get_meeting(name)

@@ -12,8 +12,8 @@ from quorate_client.backups.cluster_files import REGISTRAR, REGISTRAR_FILES
 from quorate_client.files.io import read_file, write_file
 from quorate_common import age
 from quorate_common.files.staging import PRIVATE_FOLDER
-from quorate_office.checks.on_demand import is_officers_folder
 from quorate_office.folder_backup import backup_files, is_backed_up, store_in_the_way
+from quorate_office.roll.credentials import is_officers_folder
 from quorate_office.sharing import KEY_FILE, recover_handover
 from quorate_operations.cluster_folder import file_errors
 

@@ -8,11 +8,11 @@ import pytest
 
 from quorate_web.desk.fields import DeskForm, FormError
 from quorate_web.desk.meetings import chair_actions, meeting_key
-from quorate_web.desk.meetings.meeting_request import require_confirmed
 from quorate_web.desk.meetings.meetings import parse_terms
 from quorate_web.desk.portal import absent
 from quorate_web.desk.portal.sign_in_service import SignInService
 from quorate_web.desk.refusals import DeskError
+from quorate_web.desk.request import require_confirmed
 from quorate_web.server.form import Form
 
 

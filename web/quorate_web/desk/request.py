@@ -45,7 +45,14 @@ from quorate_office.roll.directory import Directory
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_web.desk.fields import DeskForm
 from quorate_web.desk.manual import guide_for
-from quorate_web.desk.refusals import NO_MAJORITY, RETRYABLE, UNKNOWN, action_error, describe_error
+from quorate_web.desk.refusals import (
+    NO_MAJORITY,
+    RETRYABLE,
+    UNKNOWN,
+    DeskError,
+    action_error,
+    describe_error,
+)
 from quorate_web.desk.state import DeskSite, OfficerState, StoredResponse, keep_recent
 from quorate_web.server.form import Form, FormFields
 from quorate_web.server.i18n import Text, lazy
@@ -473,3 +480,9 @@ async def http_error(request: Request, error: Exception) -> Response:
 def confirmed(ctx: DeskContext) -> bool:
     """Return whether the confirmation box is ticked."""
     return ctx.form.is_set("sure")
+
+
+def require_confirmed(ctx: DeskContext) -> None:
+    """Raise DeskError unless the confirmation box is ticked."""
+    if not confirmed(ctx):
+        raise DeskError(lazy("Tick the box to confirm. This cannot be undone."))

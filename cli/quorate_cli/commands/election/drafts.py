@@ -66,6 +66,7 @@ from quorate_office.roll import named_voters
 from quorate_office.roll.credentials import CodeList, codes_in
 from quorate_office.roll.directory import Member
 from quorate_office.sealed.setup_folder import SetupFolder
+from quorate_office.votes.lookup import election_or_empty
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.office_pb2 import Draft
 
@@ -268,7 +269,7 @@ def announce(  # noqa: PLR0913 - one argument per option
         folder = officer_folder(codes)
         # It has no name if it is announced already.
         draft = drafting.settled_draft(client, folder, draft_or_empty(client, name))
-        seen = draft.definition_hash or drafting.election_or_empty(client, name).definition_hash
+        seen = draft.definition_hash or election_or_empty(client, name).definition_hash
         if not seen:
             set_setup.announce_named(settings, name, words_from, codes, yes=yes)
             return

@@ -34,6 +34,7 @@ from quorate_cli.output.times import format_iso, format_time
 from quorate_cli.output.tolerant_console import TolerantConsole
 from quorate_client import ElectionState
 from quorate_counting.display import visible
+from quorate_office.votes.vote import RUNNING
 from quorate_proto.v1.election_pb2 import WatchElectionResponse
 
 _BAR_COLUMNS = 40
@@ -169,7 +170,7 @@ def watch(
             else:
                 screen.show(view)
             annulled = bool(update.election.annulled_because)
-            if update.election.state not in {ElectionState.ANNOUNCED, ElectionState.OPEN}:
+            if update.election.state not in RUNNING:
                 break
             if streams.is_reader_gone(sys.stdout):  # `| head`
                 return

@@ -12,7 +12,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import NamedTuple
 
-from quorate_client import ActionOutcome, ActionResult, Client, ElectionState, Meeting, MeetingState
+from quorate_client import ActionOutcome, ActionResult, Client, Meeting, MeetingState
 from quorate_client.errors import LocalError, local_error
 from quorate_common.messages import Message
 from quorate_counting.answer_words import misplaced
@@ -22,6 +22,7 @@ from quorate_counting.rules import Quorum
 from quorate_counting.shares import WeightUnit
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.shares.reading import Scale
+from quorate_office.votes.vote import RUNNING
 from quorate_proto.signing.encoding import from_json
 from quorate_proto.v1.office_pb2 import Draft
 from quorate_record.meetings import MeetingTerms, VoteDraft
@@ -175,7 +176,7 @@ def _counting_by_unit(client: Client) -> Iterator[str]:
         if meeting.state == MeetingState.OPEN:
             yield meeting.name
     for election in client.list_elections(page_size=_PAGE_SIZE, past_decisions=False):
-        is_current = election.state in {ElectionState.ANNOUNCED, ElectionState.OPEN}
+        is_current = election.state in RUNNING
         if (is_current or election.paper.awaited) and not election.meeting:
             details = client.get_election_details(election.name, as_officer=True)
             if details.definition.uses_weights:

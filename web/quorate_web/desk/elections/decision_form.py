@@ -10,10 +10,10 @@ from starlette.responses import Response
 from quorate_client import ActionResult
 from quorate_office.committees import decisions
 from quorate_office.committees.decisions import Choices, DecisionPlan, Proposal
-from quorate_office.elections.drafting import election_or_empty
 from quorate_office.organisation.mail_account import SettingError
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.member_sets import MemberSet, MemberSets
+from quorate_office.votes.lookup import election_or_empty
 from quorate_web.desk.fields import FieldError, FormError, format_timestamp
 from quorate_web.desk.mail.mail_state import mailer_for, sender_of
 from quorate_web.desk.refusals import describe_error

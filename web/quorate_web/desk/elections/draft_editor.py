@@ -36,7 +36,7 @@ from quorate_office.roll import named_voters
 from quorate_office.roll.shares.units import UnitError
 from quorate_office.sealed.election_files import load_setup
 from quorate_office.votes.draft_files import is_kept_in_file
-from quorate_office.votes.lookup import announced_names, look_up, look_up_or_none
+from quorate_office.votes.lookup import announced_names, election_or_empty, look_up, look_up_or_none
 from quorate_office.votes.vote import Vote
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import Election
@@ -73,7 +73,7 @@ from quorate_web.desk.elections.election_form import (
 )
 from quorate_web.desk.elections.home import list_elections
 from quorate_web.desk.elections.question_form import Fields, details_in, groups_of
-from quorate_web.desk.elections.status import find_election, find_status
+from quorate_web.desk.elections.status import find_status
 from quorate_web.desk.fields import LABELS, FieldError, FormError
 from quorate_web.desk.mail.mail_state import uses_lasting_codes
 from quorate_web.desk.paging import PAGE_SIZE
@@ -305,7 +305,8 @@ async def _with_short_name(ctx: DeskContext, filled: FormFields) -> FormFields:
     taken = announced_names([election async for election in elections])
     candidates = (name for name in names_for(title) if name not in taken)
     free_name = next(candidates)
-    while await find_election(ctx, free_name) is not None:  # a past decision has it
+    # A past decision may have it.
+    while (await ctx.desk.run(partial(election_or_empty, name=free_name))).name:
         free_name = next(candidates)
     return {**filled, "name": [free_name]}
 

@@ -41,7 +41,7 @@ from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.sharing import share_for_kept_key
 from quorate_office.votes.lookup import look_up
 from quorate_record.trustees.keystore import KeyFile
-from quorate_web.desk.elections import progress, sealed
+from quorate_web.desk.elections import progress
 from quorate_web.desk.elections.drafts import (
     count_groups,
     count_holders,
@@ -66,7 +66,7 @@ from quorate_web.desk.elections.stated_rules import StatedRules, stated_rules
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.hosting.before_opening import Card, check_before_opening
 from quorate_web.desk.refusals import ACTION_ERRORS, DeskError, describe_error
-from quorate_web.desk.request import DeskContext, confirmed, desk_page
+from quorate_web.desk.request import DeskContext, confirmed, desk_page, require_confirmed
 from quorate_web.server.form import FormFields
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
@@ -334,7 +334,7 @@ async def start_again(ctx: DeskContext) -> Response:
     file = ctx.form.value("file")
     discard = ctx.form.is_set("discard")
     setup, written = load_setup(ctx.desk.folder, file)
-    sealed.check_confirmed(ctx)
+    require_confirmed(ctx)
     give_up = set_announcing.thaw if written.is_set else setups.thaw
     result = await ctx.desk.run(lambda client: give_up(client, setup, discard=discard))
     next_page = redirect("/") if discard else redirect("/secret", file=file)

@@ -39,7 +39,7 @@ from quorate_web.desk.fields import FieldError
 from quorate_web.desk.hosting.before_opening import Card, check_before_opening
 from quorate_web.desk.mail.mail_state import site_for
 from quorate_web.desk.refusals import NO_FILE, DeskError
-from quorate_web.desk.request import DeskContext, confirmed, desk_page
+from quorate_web.desk.request import DeskContext, confirmed, desk_page, require_confirmed
 from quorate_web.server.form import FormFields
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
@@ -243,16 +243,10 @@ async def next_step(ctx: DeskContext) -> Response:
 @desk_page
 async def discard(ctx: DeskContext) -> Response:
     """Give up an election that is not announced, and delete its draft."""
-    check_confirmed(ctx)
+    require_confirmed(ctx)
     setup, _ = load_setup(ctx.desk.folder, ctx.form.value("file"))
     result = await ctx.desk.run(lambda client: setups.thaw(client, setup, discard=True))
     return ctx.after_action(result, lambda: redirect("/"))
-
-
-def check_confirmed(ctx: DeskContext) -> None:
-    """Raise DeskError unless the confirmation box is ticked."""
-    if not confirmed(ctx):
-        raise DeskError(lazy("Tick the box to confirm. This cannot be undone."))
 
 
 def required_file(ctx: DeskContext, field: str) -> Upload:

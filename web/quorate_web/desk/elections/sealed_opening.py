@@ -21,9 +21,9 @@ from quorate_record.formats.archive import SUFFIX
 from quorate_record.formats.booth_manifest import hash_of
 from quorate_record.formats.definition import Definition
 from quorate_record.formats.part_list import SUFFIX as PART_LIST_SUFFIX
-from quorate_web.desk.elections.sealed import check_confirmed, required_file
+from quorate_web.desk.elections.sealed import required_file
 from quorate_web.desk.refusals import DeskError
-from quorate_web.desk.request import DeskContext, desk_page
+from quorate_web.desk.request import DeskContext, desk_page, require_confirmed
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.request import redirect
 
@@ -107,7 +107,7 @@ def _parse_days(text: str) -> int:
 async def declare_key_lost(ctx: DeskContext) -> Response:
     """Declare a trustee's key lost, so that another trustee can open instead."""
     definition = await _definition(ctx, ctx.form.value("name"))
-    check_confirmed(ctx)
+    require_confirmed(ctx)
     upload = required_file(ctx, "takes")
     try:
         loss = actions.read_loss(definition, upload.content)
@@ -134,7 +134,7 @@ def _show_loss_declared(ctx: DeskContext, loss: actions.Loss) -> Response:
 async def override_evidence(ctx: DeskContext) -> Response:
     """Let the opening continue despite evidence. The record names the officer."""
     name = ctx.form.value("name")
-    check_confirmed(ctx)
+    require_confirmed(ctx)
     evidence = _evidence_hashes(ctx)
     try:
         plan = await ctx.desk.run(lambda client: opening.plan_override(client, name, evidence))

@@ -18,7 +18,6 @@ from quorate_office.sealed.election_files import load_setup
 from quorate_web.desk.elections import progress
 from quorate_web.desk.elections.drafts import count_groups, groups_left_out
 from quorate_web.desk.elections.election_page import show_error
-from quorate_web.desk.elections.sealed import check_confirmed
 from quorate_web.desk.elections.set_summary import (
     SetSummary,
     review_set,
@@ -28,7 +27,7 @@ from quorate_web.desk.elections.set_summary import (
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.hosting.before_opening import Card, check_before_opening
 from quorate_web.desk.refusals import describe_error
-from quorate_web.desk.request import DeskContext, confirmed, desk_page
+from quorate_web.desk.request import DeskContext, confirmed, desk_page, require_confirmed
 from quorate_web.server.i18n import Text
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.page import Page
@@ -115,7 +114,7 @@ async def announce(ctx: DeskContext) -> Response:
 @desk_page
 async def discard(ctx: DeskContext) -> Response:
     """Delete the draft."""
-    check_confirmed(ctx)
+    require_confirmed(ctx)
     setup, _ = load_setup(ctx.desk.folder, ctx.form.value("file"))
     result = await ctx.desk.run(lambda client: set_announcing.discard(client, setup))
     return ctx.after_action(result, lambda: redirect("/"))

@@ -16,7 +16,7 @@ from quorate_office.votes.lookup import look_up
 from quorate_office.votes.steps import require_announced
 from quorate_office.votes.vote import Vote
 from quorate_proto.signing.encoding import to_base64
-from quorate_proto.v1.election_pb2 import Election, Turnout
+from quorate_proto.v1.election_pb2 import Turnout
 from quorate_record.formats.booth_manifest import MANIFEST, PATH, hash_of
 from quorate_web.desk.mail.mail_state import mail_state
 from quorate_web.desk.request import DeskContext
@@ -189,11 +189,3 @@ async def _has_page_changed(ctx: DeskContext, sealed: SealedElection | None) -> 
     signed = await ctx.desk.run(lambda client: signed_pages(client, sealed.definition))
     served = hash_of(static_files()[f"/{PATH}{MANIFEST}"].content)
     return signed[-1] not in {"", to_base64(served)}
-
-
-async def find_election(ctx: DeskContext, name: str) -> Election | None:
-    """Return the election of that name, if there is one."""
-    try:
-        return await ctx.client.get_election(name)
-    except NotFound:
-        return None

@@ -12,10 +12,10 @@ from quorate_office.organisation.mail_account import parse_email
 from quorate_office.relay.officer import TrusteeRelay
 from quorate_office.sealed import opening
 from quorate_office.sealed.election_files import load_setup
-from quorate_web.desk.elections.sealed import check_confirmed, show_setup
+from quorate_web.desk.elections.sealed import show_setup
 from quorate_web.desk.fields import DeskForm, FieldError, FormError
 from quorate_web.desk.refusals import describe_error
-from quorate_web.desk.request import DeskContext, desk_page
+from quorate_web.desk.request import DeskContext, desk_page, require_confirmed
 from quorate_web.server.request import redirect
 
 
@@ -83,7 +83,7 @@ async def renew_link(ctx: DeskContext) -> Response:
 @desk_page
 async def declare_lost(ctx: DeskContext) -> Response:
     """Accept an offer to stand in. If it is no longer waiting, show the election."""
-    check_confirmed(ctx)
+    require_confirmed(ctx)
     relay = _relay(ctx)
     progress = await ctx.desk.run(relay.progress)
     for offer in progress.offers:

@@ -31,11 +31,10 @@ from quorate_web.desk.meetings.meeting_request import (
     meeting_action,
     meeting_name,
     read_meeting,
-    require_confirmed,
     show,
 )
 from quorate_web.desk.refusals import DeskError, describe_error
-from quorate_web.desk.request import DeskContext, desk_page
+from quorate_web.desk.request import DeskContext, desk_page, require_confirmed
 from quorate_web.server.i18n import Text, lazy
 
 PATH = "/meeting/secret"

@@ -18,8 +18,8 @@ from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.roll.credentials import CodeList
 from quorate_web.desk.fields import FieldError
-from quorate_web.desk.refusals import ACTION_ERRORS, DeskError, describe_error
-from quorate_web.desk.request import DeskContext, confirmed, desk_page
+from quorate_web.desk.refusals import ACTION_ERRORS, describe_error
+from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.desk.state import keep_recent
 from quorate_web.server.form import FormFields
 from quorate_web.server.i18n import Text, lazy
@@ -110,12 +110,6 @@ def readable_codes(ctx: DeskContext) -> CodeList | None:
     with suppress(LocalError):
         return ctx.desk.codes()
     return None
-
-
-def require_confirmed(ctx: DeskContext) -> None:
-    """Raise DeskError unless the confirmation box is ticked."""
-    if not confirmed(ctx):
-        raise DeskError(lazy("Tick the box to confirm. This cannot be undone."))
 
 
 def show(ctx: DeskContext, page: MeetingPage, status: int = 200) -> Response:

@@ -51,7 +51,6 @@ from quorate_web.desk.meetings.meeting_request import (
     read_meeting,
     read_names,
     refusal_text,
-    require_confirmed,
     show_form,
     with_members,
     with_notice,
@@ -59,7 +58,7 @@ from quorate_web.desk.meetings.meeting_request import (
 from quorate_web.desk.meetings.meetings import WEIGHTED, check_length, read_weighted
 from quorate_web.desk.meetings.opening import open_or_ask
 from quorate_web.desk.refusals import describe_error
-from quorate_web.desk.request import DeskContext
+from quorate_web.desk.request import DeskContext, require_confirmed
 from quorate_web.server.form import Form, FormFields
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text

@@ -50,9 +50,8 @@ from quorate_web.desk.meetings.meeting_request import (
     meeting_name,
     read_meeting,
     refusal_text,
-    require_confirmed,
 )
-from quorate_web.desk.request import DeskContext, desk_page
+from quorate_web.desk.request import DeskContext, desk_page, require_confirmed
 from quorate_web.server.form import Form, FormFields
 from quorate_web.server.i18n import lazy
 from quorate_web.server.i18n.errors import error_text

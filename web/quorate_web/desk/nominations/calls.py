@@ -21,7 +21,6 @@ from quorate_office.nominations.records import Source, forget_call, read_calls
 from quorate_office.roll.directory import Directory, Member
 from quorate_web.desk.documents import document_response
 from quorate_web.desk.elections.election_form import usual_end
-from quorate_web.desk.elections.sealed import check_confirmed
 from quorate_web.desk.fields import FieldError, FormError, format_timestamp, read_number
 from quorate_web.desk.mail.mail_state import mailer_for
 from quorate_web.desk.meetings.meeting_request import refusal_text
@@ -33,7 +32,7 @@ from quorate_web.desk.nominations.call_request import (
     with_call,
 )
 from quorate_web.desk.refusals import DeskError
-from quorate_web.desk.request import DeskContext, desk_page
+from quorate_web.desk.request import DeskContext, desk_page, require_confirmed
 from quorate_web.server.form import FormFields
 from quorate_web.server.i18n import lazy
 from quorate_web.server.page import Page
@@ -222,7 +221,7 @@ async def close(ctx: DeskContext) -> Response:
 @desk_page
 async def delete(ctx: DeskContext) -> Response:
     """Delete the call, and all its nominations."""
-    check_confirmed(ctx)
+    require_confirmed(ctx)
     source = source_of(ctx)
     await ctx.desk.run(lambda _: forget_call(ctx.desk.folder, source, keeps_ballot=True))
     return back_to_list(ctx)

@@ -11,7 +11,6 @@ from starlette.responses import Response
 from quorate_client import (
     ElectionDetails,
     ElectionSet,
-    ElectionState,
     GetResultsOutcome,
     Results,
     SealedElection,
@@ -29,7 +28,7 @@ from quorate_office.results.fetching import FormatEnd, certificate_times
 from quorate_office.results.files import MEDIA_TYPES, write_result
 from quorate_office.results.parts import describe_parts, join_certificates
 from quorate_office.results.rounds import add_rounds, published_runoffs
-from quorate_office.votes.vote import Vote
+from quorate_office.votes.vote import RUNNING, Vote
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.record_pb2 import GetSealedElectionResponse
@@ -222,7 +221,7 @@ async def _show_set(ctx: RequestContext, election_set: ElectionSet) -> Response:
             return replace(view, reason=await _why_pending(ctx, listed, results) or ())
 
     leading = leading_part(election_set.parts)
-    if leading.state in {ElectionState.OPEN, ElectionState.ANNOUNCED}:  # spares reading each part
+    if leading.state in RUNNING:  # spares reading each part
         return ctx.show_message(*no_result_yet(leading))
     listed_parts = await _list_parts(ctx, election_set)
     views = await asyncio.gather(*map(read_part, election_set.terms.parts, listed_parts))

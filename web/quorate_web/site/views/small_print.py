@@ -7,10 +7,11 @@ from itertools import islice
 
 from starlette.responses import Response
 
-from quorate_client import ElectionDetails, ElectionState, NotFound, reading_with
+from quorate_client import ElectionDetails, NotFound, reading_with
 from quorate_office.letters.mailing import LetterElection
 from quorate_office.letters.small_print import Paragraph, small_print
 from quorate_office.letters.wording import Wording
+from quorate_office.votes.vote import RUNNING
 from quorate_proto.v1.election_pb2 import Election
 from quorate_record.formats.definition import format_fingerprint
 from quorate_web.server.page import Page
@@ -18,7 +19,6 @@ from quorate_web.server.request import RequestContext, page
 
 PAGE_SIZE = 1000
 MAX_LISTED = 50
-_CURRENT = (ElectionState.ANNOUNCED, ElectionState.OPEN)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -55,7 +55,7 @@ async def small_print_page(ctx: RequestContext) -> Response:
                 subject = await _read_subject(ctx, election.name)
     if subject is None:
         title = ""
-        current = _titles_by_name(election for election in listed if election.state in _CURRENT)
+        current = _titles_by_name(election for election in listed if election.state in RUNNING)
     else:
         title = subject.title or subject.name
         current = {}
