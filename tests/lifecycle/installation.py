@@ -19,7 +19,7 @@ from quorate_cli import program
 from quorate_client import Client
 
 WAIT_S = 30
-_NO_TLS = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+NO_TLS = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
 """The default would load every authority at each start of the desk."""
 _REFUSING_STATUSES = {2, 3, 4, 6, 7, 8}
 """The exit statuses of an orderly refusal. Any other but 0 is a violation."""
@@ -125,7 +125,7 @@ class Installation(ExitStack):
         address, _, secret = link.partition("/#")
         options = {"headers": {"Origin": address}, "follow_redirects": True, "timeout": WAIT_S}
         self.browser = self._desk.enter_context(
-            httpx2.Client(base_url=address, verify=_NO_TLS, **options)
+            httpx2.Client(base_url=address, verify=NO_TLS, **options)
         )
         self.browser.post("/open", data={"secret": secret}, follow_redirects=False)
 

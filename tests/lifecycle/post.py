@@ -25,7 +25,7 @@ _DESK_SUBJECTS = (
     "Your nomination: %(title)s",
 )
 """Subjects that gettext translates. The others have keys in the letters' `TEXTS`."""
-_SUBJECT_KEY = re.compile(r"(mail\.\w+|meeting\.\w+|repeat)\.subject")
+_SUBJECT_KEY = re.compile(r"(mail\.\w+|meeting\.\w+|meeting|repeat)\.subject")
 _PAPER_ALERTS = "Count the paper", "Paper ballots were not counted"
 _NO_INVITATION = re.compile("Reminder|More time|Changes? to the|check your vote")
 """The subjects of mails that have a link, and may follow an invitation."""
@@ -36,13 +36,13 @@ def is_site_alert(address, text):
     return address == "vote@club.test" and text.startswith("The voting site does not answer")
 
 
-def _parameters_of(link):
+def parameters_of(link):
     """Return the parameters in a link's query and in its fragment."""
     parts = urlsplit(link)
     return dict(parse_qsl(f"{parts.query}&{parts.fragment}"))
 
 
-def _english_subject(mail):
+def english_subject(mail):
     """Return a mail's subject, translated back into English."""
     subject = " ".join(mail["Subject"].split())
     language = mail["Content-Language"]
@@ -133,7 +133,7 @@ class Post:
         return self.voter(person, election.meeting or election)
 
     def hand_to_guest(self, guest, meeting, link):
-        parameters = _parameters_of(link)
+        parameters = parameters_of(link)
         voter = Voter(self._world, parameters["code"], guest, guest.code)
         voter.links[meeting.name] = parameters
         self._guests[guest.id] = voter
@@ -181,7 +181,7 @@ class Post:
                 self._allowed_copies -= 1
                 continue
             self._message_ids.add(mail["Message-ID"])
-            subject = _english_subject(mail)
+            subject = english_subject(mail)
             if self._read_if_notification(address, subject, text_of(mail)):
                 continue
             person = self.reader_of(address, mail)
@@ -256,7 +256,7 @@ class Post:
         """Give a person a link, which must be theirs. The texts must have its code."""
         assert occasion.rights(person), f"{person} is invited to {occasion}, and may not vote"
         parts = urlsplit(link)
-        parameters = _parameters_of(link)
+        parameters = parameters_of(link)
         if occasion is self._world.club.meeting:
             leads_there = (parts.path, parameters.get("meeting")) == ("/", occasion.name)
         elif occasion.is_sealed:  # the fingerprint names it, which `Voter` compares

@@ -1,14 +1,15 @@
 """HTTP to the voting site. All voters share one connection: a story makes a thousand requests."""
 
 from http.client import HTTPConnection
-from urllib.parse import urlencode, urlsplit
+from string import punctuation
+from urllib.parse import quote, urlencode, urlsplit
 
 
 class Site:
     """The connection to the voting site. Each voter brings their own cookies."""
 
     def __init__(self, address, timeout_s):
-        self._address = address
+        self.address = address
         self._connection = HTTPConnection(urlsplit(address).netloc, timeout=timeout_s)
 
     def close(self):
@@ -33,11 +34,11 @@ class Site:
     def _send(self, path, form, headers):
         if form is not None:
             headers |= {
-                "Origin": self._address,
+                "Origin": self.address,
                 "Content-Type": "application/x-www-form-urlencoded",
             }
         method = "GET" if form is None else "POST"
-        path = path.replace(" ", "+")  # in the name of an election
+        path = quote(path.replace(" ", "+"), safe=punctuation)  # in the name of an election
         body = urlencode(form, doseq=True) if form else form
         try:
             self._connection.request(method, path, body, headers)

@@ -26,7 +26,9 @@ from quorate_record.meetings import card_name
 from support.pages.parsing import Reader
 from support.pages.scriptless_voter import CAST, CHECK
 
-_COUNTED = re.compile("Your ballot is counted(?! without)")
+_COUNTED = re.compile(
+    r"Your ballot is counted(?! without)|Ballot \d of \d is cast|All your ballots are cast"
+)
 
 
 def _numbered(answer):
@@ -230,7 +232,7 @@ class Voter:
             number = entry["number"]
             first_link = next(iter(self.links.values()))
             login = first_link["name"]
-            code = self._code
+            code = self._code_in(election)
         weight = definition.ballot_weight(number, entry["weight"])
         keys = VoterKey.from_code(login, code, definition.cluster)
         key = keys.public_pair[1]
@@ -249,17 +251,25 @@ class Voter:
 
     def _entry_in(self, election):
         """Return the voter's number and weight: those in this election, or else on the roll."""
-        entry = self._log_in_as_booth()
+        entry = self._log_in_as_booth(election)
         for listing in entry["elections"]:
             if listing["name"] == election.name and listing.get("entry"):
                 entry |= listing["entry"]
         return entry
 
-    def _log_in_as_booth(self):
-        """Sign a challenge as the booth's script does, and return the entry that comes with it."""
+    def _code_in(self, _election):
+        """Return the code from which the voter's keys in an election follow."""
+        return self._code
+
+    def _challenge(self, _election):
         _, answer = self._request("/sealed/challenge", {"code": self._code})
-        given = json.loads(answer)
-        keys = VoterKey.from_code(given["name"], self._code, from_base64(given["cluster"]))
+        return json.loads(answer)
+
+    def _log_in_as_booth(self, election):
+        """Sign a challenge as the booth's script does, and return the entry that comes with it."""
+        given = self._challenge(election)
+        code = self._code_in(election)
+        keys = VoterKey.from_code(given["name"], code, from_base64(given["cluster"]))
         authority = from_base64(given["authority"]) or None
         message = login_message(authority, given["name"], from_base64(given["challenge"]))
         form = {

@@ -18,7 +18,7 @@ QUESTION = "Who shall it be?"
 _HAND_OPTIONS = {"Yes": "--for", "No": "--against", "Abstain": "--abstain"}
 
 
-def _toml(**settings):
+def toml(**settings):
     return "".join(f"{name} = {json.dumps(value)}\n" for name, value in settings.items())
 
 
@@ -85,14 +85,14 @@ def _election_file(election):
         terms["paper"] = f"{election.paper_days}d"
     terms["close_by_hand"] = True
     if election.choices == MOTION:
-        question = _toml(text=QUESTION, method="motion")
+        question = toml(text=QUESTION, method="motion")
     else:
-        question = _toml(text=QUESTION, choices=election.choices, **rule_settings(election))
+        question = toml(text=QUESTION, choices=election.choices, **rule_settings(election))
     if election.leaves_ties:
-        question += _toml(ties="none")
+        question += toml(ties="none")
     if not election.elects_people:
-        question += _toml(elects_people=False)
-    return f"{_toml(**terms)}ends = {election.ends.isoformat()}\n[[questions]]\n{question}"
+        question += toml(elects_people=False)
+    return f"{toml(**terms)}ends = {election.ends.isoformat()}\n[[questions]]\n{question}"
 
 
 class CommandLine:
@@ -407,7 +407,7 @@ class CommandLine:
         if meeting.takes_paper:
             terms["paper"] = True
         file = self.world.scratch / "meeting.toml"
-        file.write_text(_toml(**terms))
+        file.write_text(toml(**terms))
         self._run("meeting", "create", file)
         self._run("meeting", "key", meeting.name)
 

@@ -346,8 +346,9 @@ class Desk(CommandLine):
         backup = self.world.kept_file(election, "key")
         typed = {"passphrase": words.read_text() if words.exists() else ""}
         self._open("/election", name=election.name)
-        needs_key = self.world.sealed_stage(election) != "COUNTED"  # all ballots may be withheld
-        if needs_key and election.name in self.world.lost_keys:
+        is_key_lost = election.name in self.world.lost_keys
+        # If all ballots are withheld, it is counted without the key.
+        if is_key_lost and self.world.sealed_stage(election) != "COUNTED":
             self._send("/secret/restore", if_asked=typed, files={"backup": backup.read_bytes()})
         self._send("/secret/open", if_asked=typed)
 
