@@ -245,7 +245,7 @@ class OfficeStandIn:
         election.turnout.eligible = 2000
         return election
 
-    async def get_election_details(self, name: str, *, as_officer: bool = False) -> ElectionDetails:
+    async def get_election_details(self, name: str, **_: object) -> ElectionDetails:
         clock = await self.cluster_clock()
         return ElectionDetails(await self.get_election(name), self.elections[name], clock)
 
