@@ -37,9 +37,11 @@ async def withdraw(ctx: DeskContext) -> Response:
         return await show_error(ctx, lazy("Choose the candidate who has withdrawn."))
     if not confirmed(ctx):
         return await ask_to_confirm(ctx)
-    return await submit(
-        ctx, partial(decision_rules.withdraw, candidacy=chosen, action_id=ctx.action_id)
-    )
+
+    def record_withdrawal(client: Client, vote: Vote) -> ActionResult:
+        return decision_rules.withdraw(client, vote.name, chosen, action_id=ctx.action_id)
+
+    return await submit(ctx, record_withdrawal)
 
 
 @desk_page
