@@ -23,12 +23,10 @@ REPLACED_TEXTS = {
         ("This ballot has a share of %(share)s."),
         ("This ballot has a weight of %(weight)s."),
         ("Their weight is {}."),
-        ("Your ballot counts {count} times."),
         ("Your ballot counts %(count)s times."),
     ],
     _("{shares}: 1."): [("Your ballot counts once.")],
     _("{shares}, on the questions that count them: {0}."): [
-        ("On weighted questions your ballot counts {count} times."),
         ("On weighted questions your ballot counts %(count)s times."),
     ],
     _("By {shares}"): [("By weight"), ("By shares")],
@@ -154,7 +152,6 @@ REPLACED_TEXTS = {
         "If fewer than {least} ballots have the same amount in {shares}, they stay locked and "
         "do not count."
     ): [
-        ("If fewer than {least} ballots have the same weight, they stay locked and do not count."),
         (
             "If fewer than %(least)s ballots have the same weight, they stay locked and do not "
             "count."

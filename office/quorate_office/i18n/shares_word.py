@@ -18,6 +18,7 @@ from quorate_office.i18n import desk_shares_texts, shares_texts
 MAX_WORD_CHARS = 30
 _PUNCTUATION = " -./()\N{RIGHT SINGLE QUOTATION MARK}"
 _PLACEHOLDER = re.compile(r"%\(\w+\)s|\{\w*\}")
+_PAGE_PLACEHOLDER = re.compile(r"%\((\w+)\)s")
 _POSITION = re.compile(r"\{(\d)\}")
 _WORD_AFTER_SENTENCE = re.compile(r"(?<=\. )\{shares\}")
 _LONGEST_SYMBOL = 2
@@ -48,6 +49,8 @@ def fit_variant(english: str, variant: str) -> str:
     placeholders = _PLACEHOLDER.findall(english)
     if placeholders.count("{}") <= 1:  # several `{}` stay numbered, which `format` understands
         variant = _POSITION.sub(lambda match: placeholders[int(match[1])], variant)
+    for name in set(_PAGE_PLACEHOLDER.findall(english)) - {"shares"}:  # a booth's text on a page
+        variant = variant.replace(f"{{{name}}}", f"%({name})s")
     begins_sentence = english[0].isupper() or english.endswith(".")
     if begins_sentence and variant.startswith("{shares}"):
         variant = variant.replace("{shares}", "{Shares}", 1)
