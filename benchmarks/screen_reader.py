@@ -45,8 +45,9 @@ FOCUS = """async (words) => {
   const controls = [...document.querySelectorAll("main :is(button, input)")];
   const shown = controls.filter((control) => control.offsetParent);
   const found = shown.find((control) => wordsOf(control).includes(words));
+  const hadFocus = found === document.activeElement;
   found?.focus();
-  return Boolean(found);
+  return hadFocus;
 }"""
 
 
@@ -75,16 +76,15 @@ class Listener:
         self.tab.evaluate("async (link) => !setTimeout(() => location.assign(link))", link)
 
     def focus(self, words: str) -> None:
-        """Move to the control with these words."""
+        """Move to the control with these words. Orca moves the focus while it reads a new page."""
 
-        def has_focused() -> bool:
+        def has_kept_focus() -> bool:
+            time.sleep(PAUSE_S)
             with suppress(Error, AssertionError):  # the page is still changing
                 return bool(self.tab.evaluate(FOCUS, words))
             return False
 
-        xdotool("key", "ctrl")  # or Orca goes on reading a new page, and moves the focus as it does
-        eventually(has_focused, f"the page has {words}")
-        time.sleep(PAUSE_S)
+        eventually(has_kept_focus, f"the focus stays on {words}")
 
     def press(self, words: str) -> None:
         """Press a button, or tick a choice."""
