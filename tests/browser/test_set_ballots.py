@@ -321,8 +321,8 @@ def test_result_has_all_districts_and_checks_both_votes(council, union, congress
 
     terms = congress.do(union.client.find_set, congress.name).terms
     elsewhere.locator(".set-part > .hint a").nth(1).click()
-    elsewhere.get_by_text("Download and check").click()
-    sees(elsewhere, "Each ballot of this election has its own record")
+    elsewhere.locator("summary", has_text="Download and check").click()
+    sees(elsewhere, "Each ballot of this election has its own record", "downloads")
     assert downloaded(elsewhere, "link") == terms.part_list.written
     elsewhere.get_by_role("link", name="Verify this election").first.click()
     sees(elsewhere, f"--fingerprint {format_fingerprint(terms.hash)}", "verification")

@@ -191,7 +191,11 @@ async def _find_set(ctx: RequestContext, name: str, results: Results) -> Electio
         if election_set is None:
             with reading_with(token):
                 election_set = await ctx.client.find_set(name)
-    return election_set if election_set and election_set.parts else None
+    if election_set is None or not election_set.parts:
+        return None
+    # A part's name finds its set too. That part's page must ask for the token in its link instead.
+    is_part = any(part.name == name for part in election_set.parts)
+    return None if is_part else election_set
 
 
 async def _list_parts(ctx: RequestContext, election_set: ElectionSet) -> list[str | AnnulledPart]:
