@@ -169,8 +169,9 @@ def test_members_only_meeting_survives_mistakes_with_codes_and_stays_private(  #
     fingerprint = json.loads(club.run("meeting show agm --json"))["fingerprint"]
     club.run(f"audit boat.qrecord --fingerprint {fingerprint}")
 
-    ada.get_by_role("link", name="Sell the boat?").click()
-    expect(ada.locator("h1")).to_have_text("Sell the boat?")
+    with ada.context.expect_page() as new_tab:
+        ada.get_by_role("link", name="Sell the boat?").click()
+    expect(new_tab.value.locator("h1")).to_have_text("Sell the boat?")
     desk.open("/meeting/settings?name=agm")
     assert "Everybody can see" in desk.press("Make the meeting public", {"sure": "yes"})
     eventually(lambda: "Xaver" in httpx2.get(club.url + paths[-1]).text, "the result is public")
