@@ -371,3 +371,18 @@ def test_link_of_a_sign_in_opens_every_ballot_of_two_sets(council, union, congre
         if following:
             page.get_by_role("link", name=f"Next: {following}").click()
     assert congress.cast_counts() == secret.cast_counts() == [1, 1, 0]
+
+
+@extended
+@pytest.mark.parametrize("kind", [HELD])
+def test_unsent_answers_end_when_another_device_has_cast_their_ballot(congress, phone):
+    page = phone(congress.link("Eli"))
+    page.get_by_role("radio", name="Ben").check()
+    page.wait_for_function("() => sessionStorage.getItem('quorate-answers')")
+    other_device = phone(congress.link("Eli"))
+    vote(other_device, "Ann")
+    other_device.locator("#next").wait_for()
+    page.on("dialog", lambda dialog: dialog.accept())
+    page.reload()
+    sees(page, "Ballot 2 of 2")
+    page.wait_for_function("() => !sessionStorage.getItem('quorate-answers')")

@@ -4,6 +4,7 @@ import pytest
 from playwright.sync_api import expect
 
 from quorate_proto.signing.encoding import from_base64
+from release.user import User
 from support.nodes.cluster import eventually
 from support.pages.ballots import BOARD, Poll
 from support.pages.council import KINDS
@@ -19,6 +20,23 @@ RESTORES_A_DISCARDED_TAB = """
     addEventListener("pagehide", (event) => event.stopImmediatePropagation());
     performance.getEntriesByType = () => [{ type: "back_forward" }];
 """
+DECISION = """
+name = "boat"
+title = "A boat"
+voters = ["{director}"]
+roll_call = true
+sealed = false
+codes = "lasting"
+ends = 2090-01-01T00:00:00Z
+
+[[questions]]
+text = "Shall we buy a boat?"
+method = "motion"
+"""
+LEAVES_AND_RETURNS_FROM_THE_CACHE = """() => {
+    dispatchEvent(new PageTransitionEvent("pagehide", { persisted: true }));
+    dispatchEvent(new PageTransitionEvent("pageshow", { persisted: true }));
+}"""
 
 
 @pytest.fixture
@@ -50,6 +68,10 @@ def is_empty(page, voter):
     page.wait_for_load_state("networkidle")
     expect(page.get_by_label("Cyn")).not_to_be_checked()
     expect(written_name(page)).to_have_value("")
+
+
+def keeps_nothing(page):
+    page.wait_for_function(f"() => !({KEPT})()")
 
 
 def press(page, button):
@@ -131,16 +153,140 @@ def test_a_tab_that_the_browser_restores_keeps_its_login_and_its_answers(council
     is_filled_in(page)
 
 
-def test_secret_answers_last_as_long_as_a_login_to_the_plain_pages(council, page):
+def test_under_a_login_to_the_plain_pages_secret_answers_end_with_leaving(council, page):
+    voter = council.someone()
     poll = Poll(council, [BOARD], is_secret=True)
     page.goto(council.site_urls[0])
-    page.fill("#code", council.someone().code)
+    page.fill("#code", voter.code)
     page.keyboard.press("Enter")
     page.locator(".cards li", has_text=poll.name).locator(".button").click()
     fill_in(page)
+    page.reload()
+    is_filled_in(page)
     page.go_back()
     page.go_forward()
+    is_empty(page, voter)
+
+
+@pytest.mark.parametrize("is_cached", [False, True], ids=["loaded again", "from the cache"])
+def test_back_into_the_booth_after_my_elections_shows_no_answers(council, page, is_cached):
+    voter = council.someone()
+    page.goto(Poll(council, [BOARD], is_secret=True).link(voter))
+    fill_in(page)
+    page.get_by_text("Help", exact=True).click()
+    with page.context.expect_page() as opened:
+        page.get_by_role("link", name="My elections").click()
+    opened.value.wait_for_url("**/elections")
+    opened.value.close()
+    if is_cached:
+        with page.expect_event("load"):
+            page.evaluate(LEAVES_AND_RETURNS_FROM_THE_CACHE)
+    else:
+        page.goto("about:blank")
+        page.go_back()
+    is_empty(page, voter)
+
+
+def test_the_page_after_the_booth_deletes_its_answers(council, page):
+    voter = council.someone()
+    page.goto(Poll(council, [BOARD], is_secret=True).link(voter))
+    fill_in(page)
+    page.goto(f"{voter.site_url}/about")
+    keeps_nothing(page)
+
+
+def mark_for_paper(route):
+    answer = route.fetch().json()
+    for election in answer["entry"]["elections"]:
+        election["on_paper"] = True
+    route.fulfill(json=answer)
+
+
+@pytest.mark.parametrize("end", ["cast in another tab", "closed", "marked for paper"])
+def test_secret_answers_end_when_the_booth_no_longer_shows_their_ballot(council, page, end):
+    voter = council.someone()
+    poll = Poll(council, [BOARD], is_secret=True)
+    page.goto(poll.link(voter))
+    fill_in(page)
+    if end == "closed":
+        council.close(poll.name)
+    elif end == "marked for paper":
+        page.route("**/sealed/login", mark_for_paper)
+    else:
+        other_tab = page.context.new_page()
+        other_tab.goto(poll.link(voter))
+        other_tab.get_by_label("Ann").check()
+        press(other_tab, "Check my ballot")
+        press(other_tab, "Cast my ballot")
+        expect(other_tab.locator("h1")).to_contain_text("Your ballot is cast")
+
+    def shows_no_ballot():
+        page.reload()
+        page.locator(".banner ~ * h1").wait_for()
+        return written_name(page).count() == 0
+
+    eventually(shows_no_ballot, "the booth knows of the end")
+    keeps_nothing(page)
+
+
+@both_kinds
+def test_a_members_own_link_in_a_second_tab_costs_no_answers(council, page, is_secret):
+    link = Poll(council, [BOARD], is_secret=is_secret).link(council.someone())
+    page.goto(link)
+    fill_in(page)
+    other_tab = page.context.new_page()
+    other_tab.goto(link)
+    written_name(other_tab).wait_for()
+    page.reload()
     is_filled_in(page)
+
+
+def test_another_members_link_in_a_second_tab_ends_the_key_to_the_answers(council, page):
+    poll = Poll(council, [BOARD], is_secret=False)
+    tom = council.someone()
+    page.goto(poll.link(council.someone()))
+    fill_in(page)
+    other_tab = page.context.new_page()
+    other_tab.goto(poll.link(tom))
+    is_empty(other_tab, tom)
+    assert "booth" not in [cookie["name"] for cookie in page.context.cookies()]
+    page.goto(page.url)
+    is_empty(page, tom)
+
+
+def test_a_meetings_page_leaves_the_answers_on_another_ballot_alone(council, page):
+    voter = council.someone()
+    meeting = Assembly(council)
+    meeting.admit(voter)
+    page.goto(Poll(council, [BOARD], is_secret=False).link(voter))
+    fill_in(page)
+    ballot_url = page.url
+    page.goto(voter.site_url + meeting.page)
+    vote = meeting.open()
+    page.get_by_label("Yes").check()
+    council.close(vote)
+    page.locator("#meeting .result").wait_for()
+    page.goto(ballot_url)
+    is_filled_in(page)
+
+
+def test_a_meetings_answers_end_when_their_ballot_comes_back_as_cast(chromium, council, page):
+    voter = council.someone()
+    meeting = Assembly(council)
+    meeting.admit(voter, council.someone())
+    meeting.open()
+    link = f"{voter.site_url}/?link=1&meeting={meeting.name}#code={voter.code}"
+    page.goto(link)
+    page.get_by_label("Yes").check()
+    page.wait_for_function(KEPT)
+    other_device = Window(chromium, "")
+    with other_device.context:
+        other_device.open(link).get_by_label("Yes").check()
+        press(other_device.page, "Cast my ballot")
+        other_device.page.locator(".cast.done").wait_for()
+    page.reload()
+    page.locator(".cast.done").wait_for()
+    keeps_nothing(page)
 
 
 def test_a_booth_without_its_login_shows_no_other_election(council, page):
@@ -224,7 +370,7 @@ def test_a_holders_answers_stay_with_their_ballots_and_their_vote(council, page,
     expect(page.get_by_role("button", name="Cast these ballots")).to_be_visible()
 
     council.close(vote)
-    page.wait_for_function(f"() => !({KEPT})()")
+    keeps_nothing(page)
     meeting.open()
     own.get_by_label("Yes").wait_for()
     expect(page.locator("#meeting :checked")).to_have_count(0)
@@ -238,3 +384,19 @@ def test_the_booths_fields_are_not_corrected(council, page):
     page.goto(Poll(council, [BOARD], is_secret=True).link(council.someone()))
     written_name(page).wait_for()
     expect(corrected).to_have_count(0)
+
+
+def test_the_review_of_a_changed_decision_survives_a_reload(council, page):
+    director = council.someone()
+    folder = council.cluster.folder.parent
+    (folder / "boat.toml").write_text(DECISION.format(director=director.name))
+    officer = User(folder)
+    officer.run("election", "draft", "boat.toml")
+    officer.run("election", "announce", "boat", "--yes")
+    page.goto(f"{director.site_url}/?link=1&next=boat#code={director.code}")
+    press(page, "Yes")
+    press(page, "Change it")
+    press(page, "Abstain")
+    expect(page.locator(".answer")).to_contain_text("Abstain")
+    page.reload(wait_until="networkidle")
+    expect(page.locator(".answer")).to_contain_text("Abstain")

@@ -8,7 +8,7 @@ import { fromBase64, toBase64 } from "/booth/formats/bytes.js";
 import { focusAndAnnounce } from "/booth/ui/announce.js";
 import { codeSpellings, deriveLogin, deriveLookup, readCode } from "/booth/voter/codes.js";
 import { loginMessage } from "/booth/voter/login_message.js";
-import { boothLogins, forgetBoothLogins, forgetLogins, isAdding, newStorageKey, otherTabs, rememberCode } from "/booth/voter/remembered_code.js";
+import { boothLogins, forgetBoothLogins, forgetLogins, isAdding, lastHandover, newStorageKey, otherTabs, rememberCode } from "/booth/voter/remembered_code.js";
 import { invitationsOf, signForAll } from "/booth/voter/sign_in.js";
 import { arrivedByHistory, pageIn, showPage, WITH_PAGE } from "/looks/page.js";
 import { canFetch, findServer, moveTo, post, request, servers } from "/looks/servers.js";
@@ -100,9 +100,12 @@ async function logIn(server, names, code, challenge) {
     // A link's login asks for its ballot too, unless another login is in the way.
     const next = server === location.origin && form.hasAttribute("data-link") && !signed.also && !hasCookies() && field("next")?.value;
     const fields = { ...signed, storage_key: storageKey, ...(hasJoined && { joined: "1" }), ...(next && { next }) };
+    const handover = lastHandover();
     answer = await post(server, "/login", fields, next ? WITH_PAGE : {});
     if (answer?.type === "opaqueredirect" || pageIn(answer)) {
-      if (!keepsBooth) forgetBoothLogins();
+      // The server records a handover unless this voter was logged in. Their other tabs need the key.
+      const isSameVoter = server === location.origin && handover !== undefined && handover === lastHandover();
+      if (!keepsBooth && !isSameVoter) forgetBoothLogins();
       if (server === location.origin) {
         await rememberCode(storageKey, signed.name, code, invitationsOf(signed.name)); // the booth does not ask for it again
         otherTabs?.postMessage({ arrived: signed.name });

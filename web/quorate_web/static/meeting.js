@@ -12,7 +12,7 @@ import { offerWriteIns } from "/booth/written_names.js";
 import { answersOf, awaitsInstructions, followInstructions, keepInstructions, mayCast } from "/looks/meeting-instructions.js";
 import { followOwnInstructions } from "/looks/meeting-own-instructions.js";
 import { follow } from "/looks/meeting-stream.js";
-import { dropAnswers, keepAnswers } from "/looks/meeting-unsent.js";
+import { dropAnswers, dropAnswersWithoutForm, keepAnswers } from "/looks/meeting-unsent.js";
 import { canFetch, findOwnName, hasChangedHands, ownNames, request, servers, Tries } from "/looks/servers.js";
 
 const GRACE_MS = 1500; // a failover that is quicker goes unnoticed
@@ -187,7 +187,7 @@ function view(now) {
     announceStep(wanted.filter((part) => !old.includes(part)));
   }
   if (shownStep === null && now.state === "open") announceStep(wanted); // the member has come during a vote
-  if (now.state !== "open") forgetDrafts();
+  dropAnswersWithoutForm();
   if (shownStep !== step && now.state === "open" && now.ballots.length) reconnect();
   shownStep = step;
   checkResults();

@@ -1,7 +1,7 @@
 // @ts-check
 // An ordinary ballot's answers stay through a reload and through Back, until the ballot is cast.
 import { Draft, dropDraft, readDraft } from "/booth/voter/drafts.js";
-import { lastHandover } from "/booth/voter/remembered_code.js";
+import { dropAnswersOfLeftBooth, lastHandover } from "/booth/voter/remembered_code.js";
 import { arrivedByHistory, onEachPage } from "/looks/page.js";
 
 /** The handover is part of it, so that a switch to another voter ends the answers. @param {string} election */
@@ -15,6 +15,8 @@ const electionOf = (form) => String(new FormData(form).get("election"));
 
 /** @type {string | undefined} */
 let handover;
+
+addEventListener("pageshow", dropAnswersOfLeftBooth);
 
 onEachPage(() => {
   handover = lastHandover();
@@ -38,7 +40,9 @@ function keepAnswers(form) {
   // After Back, the browser enters what it remembers later than this script starts.
   addEventListener("pageshow", () => draft.restore());
   const isPosted = form.hasAttribute("data-posted");
-  if (isPosted && !arrivedByHistory()) draft.save(); // the answers may come from another web server
+  // A button's answer is in no field, so its review would differ from any draft.
+  const hasButtons = form.querySelector("button[data-answer]") !== null;
+  if (isPosted && !hasButtons && !arrivedByHistory()) draft.save(); // the answers may come from another web server
   else draft.restore();
   // Otherwise Back to this page would find the browser's offer to send a form again.
   if (isPosted) history.replaceState(history.state, "", ballotAddress(election));

@@ -7,7 +7,8 @@
  * Rule 2. Logging out, opening another link and leaving the page each blank it at once. The next
  * voter gets a newly loaded page, which no earlier request or timer can reach.
  * Rule 3. A login to the booth survives a reload, also that of a tab which the browser has discarded,
- * and no other way back to the page. So the booth's links open a new tab.
+ * and no other way back to the page. So the booth's links open a new tab. Unsent answers end with that
+ * login, even if a login to the plain pages opens the booth again.
  * Rule 4. Voters who share a browser can switch between their logins, and one of them acts at a time:
  * the other tabs are blanked. Anybody can switch, so only a voter's own link or code shows their vote.
  * Rule 5. Another voter's link or login ends the browser's logins, unless one of their voters has
@@ -15,6 +16,7 @@
  */
 
 import { endPlainLogin, getSite, switchPlainLogin } from "../api/http.js";
+import { dropBoothDrafts } from "../voter/drafts.js";
 import { boothLogins, firstHandover, forgetInTab, forgetLogins, forgetTabLogin, hasSeveralVoters, isAdding, lastHandover, noteLeaving, otherTabs, rememberInTab, setAdding, takeLeavingNote, treatDeviceAsShared } from "../voter/remembered_code.js";
 import { announceStep } from "./announce.js";
 import { make, verbatim } from "./dom.js";
@@ -91,6 +93,7 @@ export function startSession(loggedIn, logins) {
   if (location.hash && !isReadLink()) history.replaceState(null, "", location.pathname + location.search);
   const isResumed = isReload(takeLeavingNote());
   if (Object.keys(letter).length || !isResumed) forgetTabLogin();
+  if (!isResumed) dropBoothDrafts();
   [plainVoter, plainLogins] = [loggedIn, logins];
   owner = { name: letter.name ?? (letter.code ? "" : loggedIn) };
   if (letter.name && plainVoter) leadPlainPagesTo(letter.name);
@@ -100,7 +103,12 @@ export function startSession(loggedIn, logins) {
   });
   addEventListener("pagehide", closeSteps);
   addEventListener("pagehide", noteLeaving);
-  addEventListener("pageshow", (event) => event.persisted && restart());
+  addEventListener("pageshow", async (event) => {
+    if (!event.persisted) return;
+    forgetTabLogin();
+    await dropBoothDrafts(); // the next page will count as reloaded
+    restart();
+  });
   otherTabs?.addEventListener("message", ({ data: { arrived } }) => {
     if (arrived !== undefined) pauseUnless(arrived);
     else if (owner.name || owner.number) leave();

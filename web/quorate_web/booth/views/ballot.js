@@ -14,7 +14,7 @@ import { localized } from "../ui/i18n.js";
 import { prose } from "../ui/markdown.js";
 import { dropLaterSteps, showStep, warnOnLeave } from "../ui/navigation.js";
 import { caveats, comparison, headingOf, riskNotice, weightNotice } from "../ui/notices.js";
-import { Draft } from "../voter/drafts.js";
+import { boothDraftId, Draft } from "../voter/drafts.js";
 import { backupOptions } from "./restore.js";
 import { showReview } from "./review.js";
 import { annulledNotes, earlierBallotsHint, positionLabel, setFingerprint, wayOnIfAnnulled } from "./set.js";
@@ -64,7 +64,7 @@ export async function showBallot(visit, orders) {
     questions.map((_, number) => fieldset(number)),
     make("button", { type: "submit" }, localized("fill.go")),
   );
-  const draft = new Draft(form, `booth ${voter.number} ${toBase64(definition.e)}`, { needsLogin: true });
+  const draft = new Draft(form, boothDraftId(toBase64(definition.e), voter.number), { needsLogin: true });
   if (await draft.restore()) warnOnLeave(true);
   const known = withdrawn.map((each) => each.length);
   deadline.watch(form, () => {

@@ -14,6 +14,7 @@ import { notedElection, noteElection, showStep } from "../ui/navigation.js";
 import { comparison, headingOf, newLink, signInLink } from "../ui/notices.js";
 import { admit, endOtherLogins, identify } from "../ui/session.js";
 import { openBallotStore } from "../voter/ballot_store.js";
+import { dropBoothDrafts } from "../voter/drafts.js";
 import { myBallotsOf } from "../voter/my_ballots.js";
 import { rememberBoothLogin } from "../voter/remembered_code.js";
 import { dropInvitationsUnless, invitationsOf } from "../voter/sign_in.js";
@@ -144,6 +145,9 @@ async function begin(typed, chosen, isRemembered) {
  * @param {Voter} voter
  */
 function showElections(elections, voter) {
+  for (const election of elections) {
+    if (election.voted || election.on_paper) dropBoothDrafts(election.e);
+  }
   const cards = elections.map((election) => {
     const open = button(election.voted ? "fill.go" : "choose.this", async () => (await prepare(election, voter))());
     return make("li", {}, make("section", {}, verbatim("h2", election.title), open));
@@ -179,6 +183,9 @@ async function prepareSet(mine, member) {
     const lacksReceipt = stored && stored.signers.length < definition.majority;
     if (lacksReceipt && mine.find(definition)?.is_open) unconfirmed ??= election;
   }
+  for (const ballot of mine.ballots) {
+    if (!mine.due.includes(ballot)) dropBoothDrafts(ballot.e);
+  }
   const hasBegun = mine.ballots.some((ballot) => ballot.voted);
   const isBegunElsewhere = hasBegun && !isKeptHere;
   enterSet({ mine, links, isBegunElsewhere, open: async (ballot) => (await prepareBallot(ballot))() });
@@ -202,7 +209,10 @@ async function prepare(election, member) {
   const voter = voterIn(member, election);
   const definition = await fetchElection(e, voter);
   const status = await recentStatus(definition);
-  if (status.stage === "DELETED") return () => showDeleted(definition.title, headingOf(definition));
+  if (status.stage === "DELETED") {
+    dropBoothDrafts(e);
+    return () => showDeleted(definition.title, headingOf(definition));
+  }
   if (status.stage === "ANNOUNCED" || status.stage === "READY") return () => showNotOpen(definition, voter, status);
 
   const deadline = new Deadline(definition, status);
@@ -211,6 +221,7 @@ async function prepare(election, member) {
   const visit = { definition, voter, deadline, store };
   const { number } = voter;
   const ballot = await store.load();
+  if (ballot || voted || election.on_paper || deadline.isOver) dropBoothDrafts(e);
   // A mark is the server's unsigned claim, so it must not hide a ballot that the nodes have signed for.
   if (election.on_paper && !ballot?.signers.length) {
     const subject = { definition, ballot: null, number, key: voter.keys.ballot.publicKey, isOnPaper: true };

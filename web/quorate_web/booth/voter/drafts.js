@@ -72,6 +72,22 @@ export function dropDraft(id) {
   });
 }
 
+/** Drop some drafts, and keep those of the tab's other forms. @param {(id: string) => boolean} hasEnded */
+export function dropDrafts(hasEnded) {
+  return enqueue(async () => {
+    const drafts = await read();
+    const ended = Object.keys(drafts).filter(hasEnded);
+    for (const id of ended) delete drafts[id];
+    if (ended.length > 0) await write(drafts); // a write prolongs the key
+  });
+}
+
+/** @param {string} electionHash in base64 @param {number} number the voter's */
+export const boothDraftId = (electionHash, number) => `booth ${electionHash} ${number}`;
+
+/** @param {string} electionHash in base64. Without it, the drafts of all secret ballots end */
+export const dropBoothDrafts = (electionHash = "") => dropDrafts((id) => id.startsWith(`booth ${electionHash}`));
+
 /** Drop all drafts of this tab: at once, since the page may be left, and again after writes under way. */
 export function forgetDrafts() {
   const remove = () => removeEntry(NAME, "sessionStorage");

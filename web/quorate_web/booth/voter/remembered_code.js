@@ -11,7 +11,7 @@
  */
 
 import { fromBase64, fromUtf8, toBase64, utf8 } from "../formats/bytes.js";
-import { forgetDrafts } from "./drafts.js";
+import { dropBoothDrafts, forgetDrafts } from "./drafts.js";
 import { readEntry, removeEntry, shiftEntries, writeEntry } from "./storage.js";
 import { forgetTabKey, renewTabKey, TAB_LOGIN_S, tabKey } from "./tab_key.js";
 
@@ -108,7 +108,7 @@ export async function recallInTab() {
   return entry ? JSON.parse(fromUtf8(entry)) : null;
 }
 
-/** End this tab's login. Its unsent answers may go on under the voter's login to the plain pages. */
+/** End this tab's login. The answers on its ordinary ballots do not depend on that. */
 export function forgetTabLogin() {
   removeEntry(NAME, "sessionStorage");
   removeEntry(LEFT, "sessionStorage");
@@ -126,6 +126,15 @@ export function noteLeaving() {
     if (sessionStorage.getItem(NAME)) sessionStorage.setItem(LEFT, "1");
   } catch {
     removeEntry(NAME, "sessionStorage"); // without the note, the login must not stay either
+  }
+}
+
+/** Drop the answers of a booth that was left for this page. The booth cannot: it may only be reloading. */
+export function dropAnswersOfLeftBooth() {
+  try {
+    if (sessionStorage.getItem(LEFT) !== null) dropBoothDrafts();
+  } catch {
+    // Blocked storage has no entries.
   }
 }
 
