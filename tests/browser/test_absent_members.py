@@ -113,6 +113,7 @@ def test_absent_owners_are_represented_as_they_instructed(chromium, house, pictu
         sees(page, "A secret vote takes no instruction", "form" * (name == "Hal"))
         press(page, "Send the request")
         sees(page, "We have your request", "confirmation" * (name == "Hal"))
+        page.wait_for_function("() => !sessionStorage.getItem('quorate-answers')")
         assert "code" not in page.url
 
     officer = Window(chromium, house.desk, viewport=DESKTOP)

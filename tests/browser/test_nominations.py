@@ -148,3 +148,27 @@ def test_a_name_and_a_statement_survive_a_reload_and_back_in_webkit(
     has("#statement", "I sail.")
     webkit.press("Save and see the preview")
     webkit.sees("I sail.")
+
+
+def test_a_statement_stays_in_the_tab_until_the_desk_has_saved_it(chromium, desk_link, mail_server):
+    desk = Window(chromium, desk_link.partition("/#")[0], viewport=DESKTOP)
+    desk.page.goto(desk_link)
+    desk.page.wait_for_selector(".sidebar nav")
+    send_call(desk)
+    [mail] = eventually(lambda: mail_server.to("ann@example.org"), "Ann has the call")
+    phone = Window(chromium, "")
+    page = phone.open(re.search(r"http\S+", text_of(mail))[0])
+    phone.press("text=Nominate myself")
+    form_url = page.url
+    page.fill("#statement", "I sail.")
+    page.wait_for_function("() => sessionStorage.getItem('quorate-answers')")
+
+    page.route("**/nominate/answer?*", lambda route: route.fulfill(status=502, body="Bad gateway"))
+    phone.press("text=Save and see the preview")
+    page.unroute_all()
+    page.goto(form_url)
+    expect(page.locator("#statement")).to_have_value("I sail.")
+
+    phone.press("text=Save and see the preview")
+    expect(page.locator("#state")).to_have_text("Your answer is saved.")
+    page.wait_for_function("() => !sessionStorage.getItem('quorate-answers')")

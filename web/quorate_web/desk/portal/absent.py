@@ -90,6 +90,8 @@ class AbsentPage(Page):
     items: Sequence[FormItem]
     filled: FormFields = field(repr=False)
     errors: Sequence[FieldError]
+    is_saved: bool
+    """The member has just sent a request, and it is stored."""
     again: str = ""
     """No links to other languages: this page answers a POST, which a link cannot repeat."""
 
@@ -156,6 +158,7 @@ async def form(visit: Visit) -> Response:
         items=form_items(meeting, request, gettext, wordings),
         filled=filled if errors and "holder" in posted else filled_from(meeting, request),
         errors=errors,
+        is_saved="holder" in posted and not errors,
     )
     return visit.render_page(page, 422 if errors else 200)
 
