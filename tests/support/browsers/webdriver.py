@@ -178,6 +178,7 @@ def webkit(home: Path, *arguments: str) -> Generator[Phone]:
         options.add_argument(argument)
     with ExitStack() as stack:
         environment = {
+            "DBUS_SESSION_BUS_ADDRESS": "disabled:",  # or GLib starts a bus that outlives the test
             "DISPLAY": stack.enter_context(virtual_screen()),
             "HOME": str(home),
             "LANGUAGE": "en_GB",
