@@ -109,7 +109,7 @@ def _disable_unserved_link(address: str, opening: "Token", closing: "Token") -> 
     target = urlsplit(urljoin(address, str(opening.attrs["href"])))
     if target.scheme:
         return
-    if target.path.endswith(".py"):
+    if target.path.endswith((".py", ".js")):
         # The desk serves no source, so it names the file after the link's text.
         opening.hidden = True
         closing.type = "text"
