@@ -11,6 +11,7 @@ MAY_DIFFER = (
     ".cluster_time",
     "election result budget --format json.committed",  # bf226af wrongly said false
 )
+CORRECTED = {"election show dredging.paper.marks": 2}  # 0.7 said 0 for every set
 
 
 def unpack(archive: Path, folder: Path) -> User:
@@ -32,7 +33,7 @@ def losses(was, now, path=""):
     elif isinstance(was, list) and isinstance(now, list) and len(was) == len(now):
         for index, pair in enumerate(zip(was, now, strict=True)):
             yield from losses(*pair, f"{path}[{index}]")
-    elif was != now and not (path.endswith(MAY_DIFFER) and now != MISSING):
+    elif CORRECTED.get(path, was) != now and not (path.endswith(MAY_DIFFER) and now != MISSING):
         yield f"{path}: was {was}, is {now}"
 
 

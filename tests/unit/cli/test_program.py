@@ -234,6 +234,7 @@ def test_result_of_an_open_election_is_rejected(terminal: Terminal) -> None:
 
 @pytest.mark.long
 def test_a_certificate_is_written_in_the_language_and_name_given(terminal: Terminal) -> None:
+    terminal.cluster.state.elections["lunch"] = Election(name="lunch", choices=["soup"])
     terminal.cluster.state.tally = [("soup", 2)]
     options = ("--organisation", "Ruderclub", "--language", "de", "--output", "lunch.html")
     terminal.ask("election", "certificate", "lunch", *options)
