@@ -43,7 +43,7 @@ def statements_of(written):
 def client():
     client = Mock()
     client.cluster_clock.return_value = datetime(2030, 1, 1, tzinfo=UTC)
-    client.get_election.side_effect = NotFound("no such election")
+    client.get_election_details.side_effect = NotFound("no such election")
     client.get_draft.side_effect = NotFound("no such draft")
     client.find_set.return_value = None
     return client
