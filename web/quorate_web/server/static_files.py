@@ -40,6 +40,8 @@ REVALIDATE = "no-cache"
 IMMUTABLE = "max-age=31536000, immutable"
 BROTLI_QUALITY = 9
 """It takes 50 ms for the booth. Higher ones would block the event loop for up to a second."""
+BEST_QUALITY_BYTES = 80_000
+"""Up to this size, which the voters' script has, the best quality takes 100 ms and saves 8%."""
 _PACKAGE = Path(str(resources.files("quorate_web")))
 _RESULT_STYLES = resources.files("quorate_counting.publishing") / "templates/result.css"
 _MEDIA_TYPES = {
@@ -64,6 +66,8 @@ class StaticFile:
 
     @cached_property
     def _brotli(self) -> bytes:
+        if len(self.content) <= BEST_QUALITY_BYTES:
+            return brotli.compress(self.content)
         return brotli.compress(self.content, quality=BROTLI_QUALITY)
 
     @cached_property
