@@ -29,6 +29,7 @@ from playwright.sync_api import Page, ViewportSize, sync_playwright
 from support.nodes.cluster import eventually, free_ports
 from support.pages.chromium import FULL_BROWSER, HEADLESS_SHELL, launch_options
 from support.pages.hosted_desk import enrol
+from support.pages.window import shown_text
 from support.services.mail_server import MailServer, text_of
 
 LAPTOP, PHONE = ViewportSize(width=1366, height=768), ViewportSize(width=375, height=667)
@@ -61,7 +62,7 @@ class Reader:
     def read(self) -> None:
         """Count the words of the screen, once it is complete."""
         self.page.wait_for_selector("[data-running]", state="detached")
-        text = self.page.inner_text("body")
+        text = shown_text(self.page)
         unchosen = self.page.locator("select:visible option:not(:checked)").all_text_contents()
         words = count_words(text) - count_words(" ".join(unchosen))
         self.screens.append((urlsplit(self.page.url).path, words))

@@ -17,7 +17,7 @@ from support.clubs.electorates import PLAIN
 from support.clubs.paper_club import import_club, vote_online
 from support.pages.accessibility import barriers
 from support.pages.council import Council
-from support.pages.window import Window
+from support.pages.window import Window, shown_text
 from support.services.mail_server import MailServer, text_of
 from support.suite.levels import first_in_gate
 
@@ -98,7 +98,7 @@ def follow(chromium, mail, locale="en-GB"):
 
 def read(page):
     assert not barriers(page, "reading", "phone")
-    return page.inner_text("body")
+    return shown_text(page)
 
 
 @pytest.mark.parametrize("kind", first_in_gate(KINDS))
@@ -113,6 +113,8 @@ def test_voting_takes_few_words(chromium, officer, server, kind):
         page.get_by_role("button", name=button).click()
         page.get_by_role("heading", name=heading).wait_for()
         page.wait_for_load_state("networkidle")
+        if kind == "secret":  # the booth speaks each step, and those words are not read twice
+            expect(page.locator("#announcement")).to_contain_text(heading)
         pages.append(read(page))
     assert len(" ".join(pages).split()) <= MAX_PAGE_WORDS
     assert len(last_mail(server).split()) <= MAX_MAIL_WORDS

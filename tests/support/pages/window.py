@@ -32,6 +32,18 @@ def next_page(page: Page) -> Generator[None]:
     page.wait_for_load_state()
 
 
+def shown_text(page: Page) -> str:
+    """Return the page's text, without the live region that repeats some of it for a while."""
+    return page.evaluate(
+        """() => {
+          const spoken = document.getElementById("announcement")?.innerText ?? "";
+          const text = document.body.innerText;
+          const start = text.lastIndexOf(spoken);
+          return text.slice(0, start) + text.slice(start + spoken.length);
+        }"""
+    )
+
+
 class Window:
     """One page in its own browser context. `shape` overrides Playwright's context options.
 
