@@ -1,0 +1,46 @@
+"""What only the officers' store knows about how a vote was run.
+
+These facts are the desk's own word. They are in no record, and no outcome depends on them.
+`conduct.py` puts them into words.
+"""
+
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from quorate_counting.publishing.code_count import NO_DESK, CodeCount
+
+
+class Invitations(NamedTuple):
+    """How the members of a vote were invited. Each counts once, also in a set.
+
+    Attributes:
+        mailed: those whose invitation a mail server took, and did not return.
+        printed: the others for whom a letter was printed.
+        neither: the rest.
+        last_first_us: when the last of them was first invited, in microseconds since 1970 UTC;
+            0 if nobody was.
+    """
+
+    mailed: int
+    printed: int
+    neither: int
+    last_first_us: int
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class DeskFacts:
+    """The desk's facts on one vote. Those on a set cover all its parts.
+
+    Attributes:
+        is_from_desk: the document's maker has the officers' store. The voting site has not.
+        invitations: None if the store cannot know.
+        in_two_districts: the members who could vote in two districts of a set.
+    """
+
+    is_from_desk: bool = True
+    invitations: Invitations | None = None
+    code_count: CodeCount = NO_DESK
+    in_two_districts: int = 0
+
+
+NO_FACTS = DeskFacts(is_from_desk=False)
