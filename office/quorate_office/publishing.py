@@ -135,7 +135,7 @@ def word_certificate(  # noqa: PLR0913 - as `write_certificate`
     def show_time(at: datetime, edge: Edge) -> str:
         return format_time(at.astimezone(zone), language, region=conventions.region, edge=edge)
 
-    gettext = translations(language, conventions.shares_word).gettext
+    gettext = translations(language, conventions).gettext
     times = certificate_times(publication, show_time)
     about_codes = describe_code_count(code_count, gettext)
     words = certificate(publication, organisation, times, gettext, about_codes)

@@ -155,10 +155,12 @@ class _WithSharesWord(NullTranslations):
 
 
 @lru_cache(_MAX_CACHED_CATALOGUES)
-def translations(language: str, shares_word: str = "") -> NullTranslations:
+def translations(language: str, conventions: Conventions = USUAL_CONVENTIONS) -> NullTranslations:
     """Return a language's translations. A text without one stays English."""
-    if shares_word:
-        return _WithSharesWord(translations(language), shares_word)
+    if conventions.shares_word:
+        return _WithSharesWord(translations(language), conventions.shares_word)
+    if conventions.region:
+        return translations(language)
     if language == SOURCE_LANGUAGE:
         return NullTranslations()
     catalogue = _load(VOTERS_FOLDER, language)
@@ -189,9 +191,11 @@ def keyed_form(text: str) -> str:
 
 
 @cache
-def translate_keyed(language: str, context: str, text: str, shares_word: str = "") -> str:
+def translate_keyed(
+    language: str, context: str, text: str, conventions: Conventions = USUAL_CONVENTIONS
+) -> str:
     """Translate a letter's text by the entry for its `context`, or else by a shared entry."""
-    catalogue = translations(language, shares_word)
+    catalogue = translations(language, conventions)
     translation = catalogue.pgettext(context, text)
     is_single_word = " " not in text  # It may have two meanings, so it never shares an entry.
     if translation != text or is_single_word:

@@ -27,7 +27,7 @@ class ProxyMail:
         self._person = person
         language = language_of(directory.codes, person.login_id) or organisation.language
         self._sender = replace(organisation, language=language)
-        self.gettext = translations(language, self._sender.shares_word).gettext
+        self.gettext = translations(language, self._sender.conventions).gettext
 
     def compose(self, subject: str, sentences: Sequence[str]) -> Mail:
         """Return the mail. `subject` has a place for the meeting's `title`."""

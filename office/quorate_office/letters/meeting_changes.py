@@ -70,7 +70,7 @@ class _Describer:
         self._language = language
         self._zone = zone
         self._text = Wording(language).plain
-        self._gettext = translations(language, conventions.shares_word).gettext
+        self._gettext = translations(language, conventions).gettext
         self._region = conventions.region
 
     def whole(self, edition: Edition) -> Iterator[Passage]:

@@ -58,7 +58,7 @@ def describe_election(
     conventions: Conventions = USUAL_CONVENTIONS,
 ) -> list[str]:
     """Return paragraphs: any remarks, each question with its outcome, and the other notes."""
-    gettext = translations(language, conventions.shares_word).gettext
+    gettext = translations(language, conventions).gettext
     paragraphs: list[str] = []
     # A mail that is sent again for a remark has the first one's subject, so the news comes first.
     if remarks := _remarks(publication, language, zone, conventions):
@@ -109,7 +109,7 @@ def describe_results(items: Sequence[ItemResult], mailing: Mailing, language: st
     """Return a passage for each item. That of a counted vote links to its full result."""
     link_label = Wording(language).plain("mail.results.open")
     colon = Wording(language).plain("colon")
-    gettext = translations(language, mailing.conventions.shares_word).gettext
+    gettext = translations(language, mailing.conventions).gettext
     passages: list[Passage] = []
     for item in items:
         wording = AgendaItem(item.vote.draft).wording(is_whole=True, colon=colon)

@@ -50,8 +50,8 @@ def proxy_form(mailing: Mailing, language: str, name: str = "") -> str:
         return ""
     gettext = translations(language).gettext
     starts_us = mailing.ballot.opens_us if mailing.ballot else 0
-    region, shares_word = mailing.conventions
-    return print_template("letters/proxy_form.html", language, shares_word).render(
+    region = mailing.conventions.region
+    return print_template("letters/proxy_form.html", language, mailing.conventions).render(
         mailing=mailing,
         starts=format_time(mailing.local(starts_us), language, region=region) if starts_us else "",
         member=name,

@@ -51,8 +51,8 @@ def write_pages(  # noqa: PLR0913 - what letters differ in
     `news` and other kinds of letter. News is never shortened, so it may take further sheets.
     """
     own_languages = own or {}
-    shares_word = mailing.conventions.shares_word
-    wordings = {tag: Wording(tag, shares_word) for tag in {language, *own_languages.values()}}
+    languages = {language, *own_languages.values()}
+    wordings = {tag: Wording(tag, mailing.conventions) for tag in languages}
     common = {tag: _common_fields(mailing, wording, kind) for tag, wording in wordings.items()}
     news_writers = {tag: NewsWriter(news, mailing, tag) for tag in wordings}
 

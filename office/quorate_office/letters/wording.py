@@ -23,6 +23,8 @@ from quorate_counting.publishing import markup
 from quorate_counting.shares import WeightUnit
 from quorate_office.i18n import (
     LANGUAGES,
+    USUAL_CONVENTIONS,
+    Conventions,
     Edge,
     format_time,
     minute_after,
@@ -467,16 +469,16 @@ _DURATION_UNITS = {"duration-day": 86_400, "duration-hour": 3_600, "duration-min
 class Wording:
     """The letters' texts in one language. Raises ValueError for an unknown language."""
 
-    def __init__(self, language: str, shares_word: str = "") -> None:
+    def __init__(self, language: str, conventions: Conventions = USUAL_CONVENTIONS) -> None:
         if language not in LANGUAGES:
             raise ValueError(f"no language is called {language!a}")
         self._language = language
-        self._translations = translations(language, shares_word)
-        self._shares_word = shares_word
+        self._translations = translations(language, conventions)
+        self._conventions = conventions
         self._locale = self._text("locale")
 
     def _text(self, key: str) -> str:
-        return translate_keyed(self._language, f"letter:{key}", TEXTS[key], self._shares_word)
+        return translate_keyed(self._language, f"letter:{key}", TEXTS[key], self._conventions)
 
     def __call__(self, key: str, *, count: int | None = None, **values: object) -> Markup:
         """Return the text with this key, filled with `values`. `count` selects the plural form."""

@@ -135,7 +135,7 @@ class Composer:
         self._participation = participation
         self._roll_call = roll_call
         self._ballot_wording = ballot_wording
-        self._wording = Wording(language, mailing.conventions.shares_word)
+        self._wording = Wording(language, mailing.conventions)
         self._text = cache(self._wording.plain)  # most texts are the same for every voter
         self._title = one_line(self._election.title or self._election.name)
         self._news = NewsWriter(news, mailing, language)

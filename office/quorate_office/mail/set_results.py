@@ -72,7 +72,7 @@ class SetResultWriter:
         self._results = results
         self._mailing = mailing
         self._language = language
-        self._wording = Wording(language, mailing.conventions.shares_word)
+        self._wording = Wording(language, mailing.conventions)
         self._passages = [self._passage(result) for result in results]
 
     def _passage(self, result: PartResult) -> Passage:

@@ -63,7 +63,7 @@ class _Words:
         self._language = language
         self._zone = zone
         self._first_day = from_microseconds(minutes.meeting.began_us).astimezone(zone).date()
-        self.gettext = translations(language, conventions.shares_word).gettext
+        self.gettext = translations(language, conventions).gettext
         self._region = conventions.region
         self.number = Wording(language).number
 

@@ -74,7 +74,7 @@ class Notice:
         own_language = language_of(live.directory.codes, member.login_id)
         self.language = own_language or organisation.language
         self._sender = replace(organisation, language=self.language)
-        self.gettext = translations(self.language, organisation.shares_word).gettext
+        self.gettext = translations(self.language, organisation.conventions).gettext
         self.link = link_of(portal, live.call, member, own_language)
         self.title = one_line(live.ballot.title)
         self.greeting = Wording(self.language).plain("mail.greeting", name=member.display_name)

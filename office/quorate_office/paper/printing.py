@@ -107,7 +107,7 @@ def ballots_of_parts(
     poll: Poll, organisation: Organisation, wanted: Sequence[tuple[Poll, int]]
 ) -> bytes:
     """Like `ballots`, where each weight comes with one of `Poll.counted_polls`."""
-    gettext = translations(organisation.language, organisation.shares_word).gettext
+    gettext = translations(organisation.language, organisation.conventions).gettext
     questions = {
         part.name: [_as_printed(part, question, gettext) for question in part.definition.questions]
         for part in poll.counted_polls
@@ -162,7 +162,7 @@ def _render(part: str, poll: Poll, organisation: Organisation, **variables: obje
     default_language = organisation.language
 
     def template(language: str) -> jinja2.Template:
-        return print_template("paper/printed.html", language, organisation.shares_word)
+        return print_template("paper/printed.html", language, organisation.conventions)
 
     def share(weight: int, language: str = default_language) -> str:
         return poll.unit.format(weight, get_decimal_symbol(language))

@@ -8,7 +8,7 @@ import jinja2
 from quorate_counting.publishing.markup import FILTERS
 from quorate_counting.publishing.sentences import Translate
 from quorate_counting.questions import YES_NO_GRADES, Question
-from quorate_office.i18n import translate_markup, translations
+from quorate_office.i18n import USUAL_CONVENTIONS, Conventions, translate_markup, translations
 
 
 def grade_names(question: Question, gettext: Translate) -> list[str]:
@@ -19,7 +19,9 @@ def grade_names(question: Question, gettext: Translate) -> list[str]:
 
 
 @cache
-def print_template(path: str, language: str, shares_word: str = "") -> jinja2.Template:
+def print_template(
+    path: str, language: str, conventions: Conventions = USUAL_CONVENTIONS
+) -> jinja2.Template:
     """Return the template at a path in this package."""
     environment: Any = jinja2.Environment(
         loader=jinja2.PackageLoader("quorate_office", "."),
@@ -29,7 +31,7 @@ def print_template(path: str, language: str, shares_word: str = "") -> jinja2.Te
         lstrip_blocks=True,
         extensions=["jinja2.ext.i18n"],
     )
-    catalogue = translations(language, shares_word)
+    catalogue = translations(language, conventions)
     environment.install_gettext_translations(catalogue, newstyle=True)
     environment.globals["gettext"] = partial(translate_markup, catalogue)
     environment.filters.update(FILTERS)

@@ -9,7 +9,14 @@ import pytest
 
 from quorate_cli.main import main
 from quorate_cli.output import times
-from quorate_office.i18n import LANGUAGES, Edge, format_time, read_catalogue, translations
+from quorate_office.i18n import (
+    LANGUAGES,
+    Conventions,
+    Edge,
+    format_time,
+    read_catalogue,
+    translations,
+)
 from quorate_office.i18n.regions import proposed_region
 from quorate_office.i18n.shares_word import VARIANTS
 from quorate_office.letters.mailing import LetterElection
@@ -132,7 +139,7 @@ def test_word_that_could_be_more_than_text_is_refused(word):
 
 @pytest.mark.parametrize("language", LANGUAGES)
 def test_every_variant_has_the_word_and_the_placeholders_of_its_text(language):
-    gettext = translations(language, "tantièmes").gettext
+    gettext = translations(language, Conventions(shares_word="tantièmes")).gettext
     for english in VARIANTS:
         text = gettext(english)
         assert "tantièmes" in text.lower(), english
@@ -142,11 +149,11 @@ def test_every_variant_has_the_word_and_the_placeholders_of_its_text(language):
 
 
 def test_word_replaces_both_weight_and_shares():
-    gettext = translations("fr", "tantièmes").gettext
+    gettext = translations("fr", Conventions(shares_word="tantièmes")).gettext
     assert gettext("Weight") == gettext("Share") == "Tantièmes"
     turnout = gettext("A weight of {} of {} voted ({}).").format(600, 1000, "60 %")
     assert turnout == "Tantièmes des votants\N{NO-BREAK SPACE}: 600 sur 1000 (60 %)."
-    assert Wording("fr", "tantièmes").plain("letter.weight") == "Tantièmes"
+    assert Wording("fr", Conventions(shares_word="tantièmes")).plain("letter.weight") == "Tantièmes"
     assert translations("fr").gettext("Weight") == "Poids de vote"
 
 
@@ -163,7 +170,7 @@ def test_every_text_of_members_about_weights_has_a_variant():
 
 
 def test_own_word_for_shares_does_not_replace_a_percentages_label():
-    catalogue = translations("en", "tantièmes")
+    catalogue = translations("en", Conventions(shares_word="tantièmes"))
     assert (catalogue.gettext("Share"), catalogue.pgettext("percentage", "Share")) == (
         "Tantièmes",
         "Share",

@@ -231,7 +231,7 @@ class DeskContext(RequestContext):
 
     def for_members(self, text: str) -> str:
         """Translate a text that is stored for members to read."""
-        return translations(self.title_language, self.site.settings.shares_word).gettext(text)
+        return translations(self.title_language, self.site.settings.conventions).gettext(text)
 
     def gettext(self, text: str) -> str:
         """Translate a text into the officer's language."""

@@ -34,7 +34,6 @@ from quorate_counting.questions import YES_NO_GRADES, Question
 from quorate_office.i18n import (
     DESK_LANGUAGES,
     LANGUAGES,
-    Conventions,
     Edge,
     catalogue_source,
     date_pattern,
@@ -76,9 +75,8 @@ class Renderer:
         self.inline_policy = content_security_policy(settings.urls, styles).encode()
         """The security policy of a page that has `inline_styles`."""
         zone = ZoneInfo(settings.time_zone)
-        conventions = Conventions(settings.region, settings.shares_word)
         self.localizers: Mapping[Language, Localizer] = {
-            language: Localizer(language, zone, conventions) for language in LANGUAGES
+            language: Localizer(language, zone, settings.conventions) for language in LANGUAGES
         }
         self._settings = settings
         self._environments: dict[Language, jinja2.Environment] = {}

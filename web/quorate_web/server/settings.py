@@ -28,7 +28,7 @@ from quorate_common.address import parse_address
 from quorate_common.logs import LogFormat
 from quorate_common.messages import describe_setting_error
 from quorate_office.accounts.address import PORTAL_PATH
-from quorate_office.i18n import LANGUAGES
+from quorate_office.i18n import LANGUAGES, Conventions
 from quorate_office.i18n.regions import check_region
 from quorate_office.i18n.shares_word import MAX_WORD_CHARS, is_word
 from quorate_office.network.lan import is_lan_address
@@ -288,6 +288,11 @@ class Settings(BaseModel):
         ):
             raise ValueError(f"cookie_domain: a site address is not within {self.cookie_domain}")
         return self
+
+    @property
+    def conventions(self) -> Conventions:
+        """The organisation's region and its word for shares."""
+        return Conventions(self.region, self.shares_word)
 
     @property
     def urls(self) -> tuple[str, ...]:

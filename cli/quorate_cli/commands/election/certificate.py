@@ -116,7 +116,7 @@ def certificate(  # noqa: PLR0913 - one argument per option
             certify(client, part) if isinstance(part, str) else part
             for part in list_parts(client, vote)
         ]
-    gettext = translations(language_tag, stored.conventions.shares_word).gettext
+    gettext = translations(language_tag, stored.conventions).gettext
     words = join_certificates(vote, parts, gettext)
     page = write_certificate_page(words, language_tag)
     if to is None:

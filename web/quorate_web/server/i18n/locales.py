@@ -51,7 +51,7 @@ class Localizer:
     @cached_property
     def catalogue(self) -> NullTranslations:
         """The translations, which are read when a page first needs them."""
-        return translations(self.language, self.conventions.shares_word)
+        return translations(self.language, self.conventions)
 
     def render(self, message: Text) -> str:
         """Translate a text and fill in its values."""

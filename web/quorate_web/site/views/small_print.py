@@ -60,7 +60,7 @@ async def small_print_page(ctx: RequestContext) -> Response:
         title = subject.title or subject.name
         current = {}
     is_unknown = subject is None and bool(name or fingerprint)
-    wording = Wording(ctx.language, ctx.site.settings.shares_word)
+    wording = Wording(ctx.language, ctx.site.settings.conventions)
     content = SmallPrintPage(
         name=name,
         title=title,
