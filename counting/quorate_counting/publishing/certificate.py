@@ -5,6 +5,7 @@ from dataclasses import dataclass, replace
 from typing import NamedTuple
 
 from quorate_counting.display import isolated
+from quorate_counting.publishing.annulment import AnnulledPart
 from quorate_counting.publishing.corrections import describe_corrections, describe_remarks
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sections import Section, sections
@@ -58,20 +59,6 @@ class Certificate:
     signers: Sequence[str]
     blanks: Sequence[str]
     parts: Sequence["Certificate"] = ()
-
-
-class AnnulledPart(NamedTuple):
-    """A part of a set that has no result. `reason` is the officer's, if it is still known."""
-
-    title: str
-    reason: str
-
-    def describe(self, gettext: Translate) -> str:
-        """Return what stands in the place of its result."""
-        if not self.reason:
-            return gettext("Annulled.")
-        reason = gettext("An election officer gave this reason: %(reason)s")
-        return f"{gettext('Annulled.')} {reason % {'reason': isolated(self.reason)}}"
 
 
 def certificate(

@@ -10,7 +10,8 @@ from types import MappingProxyType
 
 import jinja2
 
-from quorate_counting.publishing.certificate import AnnulledPart, Certificate
+from quorate_counting.publishing.annulment import AnnulledPart
+from quorate_counting.publishing.certificate import Certificate
 from quorate_counting.publishing.corrections import describe_remarks
 from quorate_counting.publishing.data_export import write_csv, write_json
 from quorate_counting.publishing.markup import FILTERS

@@ -1,10 +1,12 @@
 """The results of a vote, part by part, and their one certificate."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
-from quorate_client import Client
-from quorate_counting.publishing.certificate import AnnulledPart, Certificate, set_certificate
+from quorate_client import Client, Results
+from quorate_counting.publishing.annulment import AnnulledPart
+from quorate_counting.publishing.certificate import Certificate, set_certificate
 from quorate_counting.publishing.sentences import Translate
+from quorate_office.results.annulments import read_annulment
 from quorate_office.votes.vote import Vote
 from quorate_proto.v1.election_pb2 import Removal
 from quorate_record.formats.definition import format_fingerprint
@@ -12,19 +14,25 @@ from quorate_record.formats.definition import format_fingerprint
 
 def list_parts(client: Client, vote: Vote) -> list[str | AnnulledPart]:
     """Return a vote's parts in order: the name of each that stands, or else its reason."""
-    return describe_parts(vote, {name: client.get_removal(name) for name in vote.removed_parts})
+    removals = {name: client.get_removal(name) for name in vote.removed_parts}
+    annulled = {
+        part.name: client.get_results(part.name) for part in vote.parts if part.annulled_because
+    }
+    return describe_parts(vote, removals, annulled)
 
 
-def describe_parts(vote: Vote, removals: dict[str, Removal | None]) -> list[str | AnnulledPart]:
-    """Like `list_parts`, with what the nodes still know of the removed parts."""
+def describe_parts(
+    vote: Vote, removals: Mapping[str, Removal | None], annulled: Mapping[str, Results]
+) -> list[str | AnnulledPart]:
+    """Like `list_parts`, with what the nodes still know of the removed and the annulled parts."""
     by_name = {part.name: part for part in vote.parts}
     parts = list[str | AnnulledPart]()
     for name in vote.part_names:
         if name in removals:
             removal = removals[name] or Removal(title=name)
             parts.append(AnnulledPart(removal.title, removal.annulled_because))
-        elif name in by_name and by_name[name].annulled_because:
-            parts.append(AnnulledPart(by_name[name].title, by_name[name].annulled_because))
+        elif name in annulled:
+            parts.append(read_annulment(by_name[name].title, annulled[name]))
         else:
             parts.append(name)
     return parts

@@ -7,9 +7,9 @@ from typing import NamedTuple
 
 from starlette.responses import Response
 
+from quorate_counting.publishing.annulment import AnnulledPart
 from quorate_counting.publishing.certificate import (
     MAX_ORGANISATION_LENGTH,
-    AnnulledPart,
     Certificate,
     NamedVotes,
 )

@@ -18,7 +18,8 @@ from quorate_client import (
 )
 from quorate_client.election_sets import leading_part
 from quorate_client.validation import from_microseconds
-from quorate_counting.publishing.certificate import AnnulledPart, Certificate, certificate
+from quorate_counting.publishing.annulment import AnnulledPart
+from quorate_counting.publishing.certificate import Certificate, certificate
 from quorate_counting.publishing.code_count import NO_DESK, describe_code_count
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sections import Section, sections
@@ -202,7 +203,12 @@ async def _list_parts(ctx: RequestContext, election_set: ElectionSet) -> list[st
     vote = Vote.of_set(election_set)
     with reading_with(next(iter(election_set.read_tokens.values()), b"")):  # any part's serves
         removals = {name: await find_removal(ctx.client, name) for name in vote.removed_parts}
-    return describe_parts(vote, removals)
+    annulled_results = dict[str, Results]()
+    for part in vote.parts:
+        if part.annulled_because:
+            with reading_with(election_set.read_token(part.name)):
+                annulled_results[part.name] = await ctx.client.get_results(part.name)
+    return describe_parts(vote, removals, annulled_results)
 
 
 async def _show_set(ctx: RequestContext, election_set: ElectionSet) -> Response:
