@@ -44,12 +44,7 @@ class WeightUnit:
         decimal_places = len(self.text.removeprefix("0."))
         return f"{whole}{decimal_mark}{fraction:0{decimal_places}}"
 
-    def readable(self, weight: int, decimal_mark: str = ".", thousands_mark: str = ",") -> str:
-        """Return a weight as the share that it stands for, as it is read: 1,000 or 1,250.50."""
-        if "/" in self.text:
-            return self.format(weight)
+    def brief(self, weight: int) -> str:
+        """Return a share like `format`, but a whole one without decimals: 1000, or 1250.50."""
         whole, _, decimals = self.format(weight).partition(".")
-        grouped = f"{int(whole):,}".replace(",", thousands_mark)
-        if not decimals.strip("0"):
-            return grouped
-        return f"{grouped}{decimal_mark}{decimals}"
+        return f"{whole}.{decimals}" if decimals.strip("0") else whole

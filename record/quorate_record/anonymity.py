@@ -130,7 +130,7 @@ def is_rare_weight(holders: int, voters: int) -> bool:
 
 def list_weights(weights: Sequence[int], unit: str, most: int | None = _MAX_SHOWN) -> str:
     """Return the first few weights as shares of a `WeightUnit`, for a warning."""
-    labels = [WeightUnit(unit).readable(weight, thousands_mark="") for weight in weights[:most]]
+    labels = [WeightUnit(unit).brief(weight) for weight in weights[:most]]
     ellipsis = ", ..." if len(weights) > len(labels) else ""
     return ", ".join(labels) + ellipsis
 

@@ -33,8 +33,9 @@ def test_the_booth_and_the_server_choose_the_same_plural_forms(booth, language):
     text = "{0, plural, one {one} few {few} many {many} other {other}}"
     numbers = [0, 1, 2, 5, 12, 22, 1001, 10_022, "1,5", "1.5", "2,00", "3/1000", "at least 2"]
     chosen = booth.run(
-        """const { inflect, setLanguage } = await import("/ui/i18n.js");
+        """const { inflect, loadCatalogues, setLanguage } = await import("/ui/i18n.js");
         setLanguage(given.language);
+        await loadCatalogues();
         const chosen = given.numbers.map((each) => inflect(given.text, each));
         setLanguage("en");
         return chosen;""",

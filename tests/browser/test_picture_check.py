@@ -11,7 +11,7 @@ from quorate_counting.doubts import Doubts
 from quorate_counting.publishing.export import page_environment
 from quorate_counting.publishing.sections import sections
 from quorate_counting.write_ins import CountInput, recount
-from quorate_office.i18n import LANGUAGES, translations
+from quorate_office.i18n import LANGUAGES, Conventions, number_sample, translations
 from support.browsers.booth import serving
 from support.samples.double_majority import ABSTAIN, NO, YES, count_both, motion
 from support.samples.results import EXAMPLES, HALF, counted, published
@@ -22,10 +22,11 @@ BOOTH = Path(__file__).parents[2] / "web/quorate_web/booth"
 RESULT = page_environment().from_string(
     '{% import "result_macros.html" as parts %}{{ parts.result(questions, folded=true) }}'
 )
-SHOWS_RESULTS = """async ({ html, language, definition, results }) => {
+SHOWS_RESULTS = """async ({ html, language, sample, definition, results }) => {
   const { loadCatalogues, setLanguage } = await import("/ui/i18n.js");
   const { showsResults } = await import("/views/picture_check.js");
   setLanguage(language);
+  document.documentElement.dataset.numberSample = sample;
   await loadCatalogues();
   return showsResults(new DOMParser().parseFromString(html, "text/html"), definition, results);
 }"""
@@ -90,15 +91,17 @@ def page(chromium):
         yield page
 
 
-def draw(publication, language="en"):
-    return RESULT.render(questions=sections(publication, translations(language).gettext))
+def draw(publication, language="en", region=""):
+    gettext = translations(language, Conventions(region)).gettext
+    return RESULT.render(questions=sections(publication, gettext))
 
 
-def is_believed(page, html, publication, language="en"):
+def is_believed(page, html, publication, language="en", region=""):
     definition = publication.definition
     given = {
         "html": html,
         "language": language,
+        "sample": number_sample(language, region),
         "definition": {
             "questions": [question.as_json() for question in definition.questions],
             "classes": [{"weight": 2 if definition.weighted else 1}],
@@ -146,3 +149,31 @@ def test_a_changed_picture_is_not_believed(page, name, true, false):
     html = draw(PUBLICATIONS[name])
     assert true in html
     assert not is_believed(page, html.replace(true, false, 1), PUBLICATIONS[name])
+
+
+@pytest.mark.parametrize(
+    ("locale", "true", "misleading"),
+    [
+        ("es-MX", "1,241,250", "1.241.250"),
+        ("de-CH", "1&#39;241&#39;250", "1&#39;241.250"),
+        ("de-AT", "1.241.250", "1.241,250"),
+        ("fr-CH", "1&#39;241&#39;250", "1&#39;241,250"),
+        ("fr-CA", "1\xa0241\xa0250", "1.241.250"),
+        ("pt-PT", "1\xa0241\xa0250", "1\xa0241,250"),
+        ("en-IN", "12,41,250", "12,412,50"),
+        ("en-ZA", "1\xa0241\xa0250", "1,241,250"),
+        ("en-", "1,241,250", "12,412,50"),
+    ],
+)
+def test_figures_are_read_as_the_region_writes_them(page, locale, true, misleading):
+    language, region = locale.split("-")
+    for name in ("decimal shares", "fractions", "transferred shares"):
+        html = draw(PUBLICATIONS[name], language, region)
+        assert is_believed(page, html, PUBLICATIONS[name], language, region), name
+
+    publication = both_majorities("")
+    html = draw(publication, language, region)
+    assert true in html
+    assert is_believed(page, html, publication, language, region)
+    for false in (misleading, true.replace("250", "251")):
+        assert not is_believed(page, html.replace(true, false), publication, language, region)

@@ -263,6 +263,26 @@ def test_the_booth_follows_the_organisations_region_and_word_for_shares(
         visitor.page.context.close()
 
 
+def test_the_booth_and_the_plain_pages_write_numbers_as_the_region_does(
+    chromium: Browser, nodes: FakeCluster
+) -> None:
+    written = """async (site) => {
+      const { loadCatalogues, numberFormat, setConventions } = await import("/booth/ui/i18n.js");
+      const { formatWeight } = await import("/booth/formats/definition.js");
+      await Promise.all([loadCatalogues(), setConventions(site)]);
+      return formatWeight({ weight_unit: "0.01" }, 123456750, numberFormat());
+    }"""
+    nodes.state.sealed.announce()
+    with web_app(nodes.profile, region="IN") as address:
+        visitor = Visitor(chromium, address, **LETTER)
+        visitor.sees("who are you?")
+        site = visitor.page.request.get(f"{address}/sealed/site").json()
+        assert visitor.page.evaluate(written, site) == "12,34,567.50"
+        visitor.page.goto(f"{address}/about")
+        assert visitor.page.evaluate(written, {}) == "12,34,567.50"
+        visitor.page.context.close()
+
+
 def test_the_other_addresses_appear_when_a_server_fails(ada: Visitor, address: str) -> None:
     other = f"{address}/other"
     ada.page.route("**/sealed/site*", altered(entrances=[address, other]))

@@ -59,7 +59,9 @@ def set_(  # noqa: PLR0913 - one for each setting
     region: Annotated[
         str | None,
         typer.Option(
-            "--region", metavar="CODE", help="The country whose dates are used, such as US or FR."
+            "--region",
+            metavar="CODE",
+            help="The country whose form of dates and numbers is used, such as US or FR.",
         ),
     ] = None,
     shares_word: Annotated[

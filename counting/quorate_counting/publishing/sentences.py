@@ -12,6 +12,7 @@ from dataclasses import replace
 
 from quorate_counting.decision import runoff_candidates
 from quorate_counting.people import elects_people, listed_question
+from quorate_counting.publishing.numbers import number_format
 from quorate_counting.questions import (
     AWAITED_CANDIDATES,
     MOTION_CHOICES,
@@ -85,14 +86,11 @@ def decimal(amount: int, decimals: int, gettext: Translate = untranslated) -> st
     """
     units = amount // 10**decimals
     rest = amount % 10**decimals
-    whole = str(units)
-    if gettext is not untranslated:
-        # The translation of this text is the language's mark between thousands.
-        thousands_mark = gettext("{thousands},{units}").format(thousands="", units="")
-        whole = f"{units:,}".replace(",", thousands_mark)
+    marks = number_format(gettext)
+    whole = str(units) if gettext is untranslated else marks.grouped(str(units))
     if not decimals:
         return whole
-    return gettext("{whole}.{decimals}").format(whole=whole, decimals=f"{rest:0{decimals}}")
+    return f"{whole}{marks.decimal_mark}{rest:0{decimals}}"
 
 
 def format_weight(
@@ -232,8 +230,9 @@ class CountWording:
             return ""
         if heads is None:
             return self.measured("") if self.weight_unit else ""
-        by_heads = gettext("; {} yes, {} no by heads").format(heads.counts[YES], heads.counts[NO])
-        return self.measured("") + by_heads
+        yes = decimal(heads.counts[YES], 0, gettext)
+        no = decimal(heads.counts[NO], 0, gettext)
+        return self.measured("") + gettext("; {} yes, {} no by heads").format(yes, no)
 
     def measured(self, label: str) -> str:
         """Return a label such as "Votes", and what they are measured in unless that is heads."""

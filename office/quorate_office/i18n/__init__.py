@@ -28,8 +28,14 @@ from babel.support import Translations
 from markupsafe import Markup
 
 from quorate_common.files.cache import load_cached, save_cached
+from quorate_counting.publishing.numbers import SAMPLE
 from quorate_office.i18n.plurals import PLURAL, PluralText, inflect
-from quorate_office.i18n.regions import regional_date_pattern, regional_locale
+from quorate_office.i18n.regions import (
+    number_locale,
+    number_texts,
+    regional_date_pattern,
+    regional_locale,
+)
 from quorate_office.i18n.shares_word import VARIANTS, fit_variant, with_word
 
 CATALOGUE_FOLDER = Path(__file__).parent
@@ -94,8 +100,11 @@ class _Translations(Translations):
                 self._catalog[key] = PluralText(text, locale)
 
 
-def _load(folder: Path, language: str) -> NullTranslations:
-    """Return the translations of one file. Compiling them is slow, so the result is cached."""
+def _load(folder: Path, language: str, locale: str) -> NullTranslations:
+    """Return the translations of one file. Compiling them is slow, so the result is cached.
+
+    The plural forms follow numbers that are written as in `locale`.
+    """
     cache_name = f"catalogue-{folder.name}-{language}"
     source = _read_file(folder, language)
     compiled = load_cached(cache_name, source)
@@ -104,19 +113,20 @@ def _load(folder: Path, language: str) -> NullTranslations:
         write_mo(buffer, read_po(BytesIO(source), locale=language))
         compiled = buffer.getvalue()
         save_cached(cache_name, source, compiled)
-    return _Translations(compiled, Locale.parse(language))
+    return _Translations(compiled, Locale.parse(locale))
 
 
 class _DeskTexts(NullTranslations):
     """The officers' texts in one language, which are loaded when the first is needed."""
 
-    def __init__(self, language: str) -> None:
+    def __init__(self, language: str, locale: str) -> None:
         super().__init__()
         self._language = language
+        self._locale = locale
 
     @cached_property
     def _loaded(self) -> NullTranslations:
-        return _load(CATALOGUE_FOLDER, self._language)
+        return _load(CATALOGUE_FOLDER, self._language, self._locale)
 
     def gettext(self, message: str) -> str:
         return self._loaded.gettext(message)
@@ -126,6 +136,18 @@ class _DeskTexts(NullTranslations):
 
     def pgettext(self, context: str, message: str) -> str:
         return self._loaded.pgettext(context, message)
+
+
+class _WithNumbers(NullTranslations):
+    """A catalogue that writes numbers as a region does."""
+
+    def __init__(self, usual: NullTranslations, locale: str) -> None:
+        super().__init__()
+        self.add_fallback(usual)
+        self._number_texts = number_texts(locale)
+
+    def gettext(self, message: str) -> str:
+        return self._number_texts.get(message) or super().gettext(message)
 
 
 class _WithSharesWord(NullTranslations):
@@ -156,17 +178,40 @@ class _WithSharesWord(NullTranslations):
 
 @lru_cache(_MAX_CACHED_CATALOGUES)
 def translations(language: str, conventions: Conventions = USUAL_CONVENTIONS) -> NullTranslations:
-    """Return a language's translations. A text without one stays English."""
+    """Return a language's translations. A text without one stays English.
+
+    They also say how to write numbers, so pass the organisation's conventions wherever one appears.
+    """
+    locale = number_locale(language, conventions.region)
+    catalogue = _cached_catalogue(language, locale)
+    if locale:
+        catalogue = _WithNumbers(catalogue, locale)
     if conventions.shares_word:
-        return _WithSharesWord(translations(language), conventions.shares_word)
-    if conventions.region:
-        return translations(language)
+        catalogue = _WithSharesWord(catalogue, conventions.shares_word)
+    return catalogue
+
+
+def load_catalogue(language: str, locale: str = "") -> NullTranslations:
+    """Read a language's translations. `locale` is that of its numbers, if it is not the usual."""
+    locale = locale or language
     if language == SOURCE_LANGUAGE:
         return NullTranslations()
-    catalogue = _load(VOTERS_FOLDER, language)
+    catalogue = _load(VOTERS_FOLDER, language, locale)
     if language in DESK_LANGUAGES:
-        catalogue.add_fallback(_DeskTexts(language))
+        catalogue.add_fallback(_DeskTexts(language, locale))
     return catalogue
+
+
+_cached_catalogue = lru_cache(_MAX_CACHED_CATALOGUES)(load_catalogue)
+
+
+def number_sample(language: str, region: str) -> str:
+    """Return the format of numbers for `booth/formats/numbers.js`; "" if it is the usual one."""
+    locale = number_locale(language, region)
+    if not locale:
+        return ""
+    texts = number_texts(locale)
+    return texts["{}%"].format(texts[SAMPLE])
 
 
 def translate_markup(catalogue: NullTranslations, text: str, /, **values: object) -> Markup:

@@ -88,7 +88,7 @@ def _category(value: object, locale: Locale) -> str:
     """Return the plural category of a number, which may be formatted already."""
     number = _ISOLATION.sub("", str(value))
     whole, _, decimals = number.partition(get_decimal_symbol(locale))
-    whole = re.sub(r"[\s.,]", "", whole)  # separators of thousands
+    whole = re.sub(r"[\s.,'\u2019]", "", whole)  # separators of thousands
     if not (whole + decimals).isdecimal():
         return "other"
     return locale.plural_form(Decimal(f"{whole}.{decimals}"))

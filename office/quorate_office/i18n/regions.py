@@ -1,4 +1,4 @@
-"""An organisation's region, and the CLDR locale in which each language then writes times.
+"""An organisation's region, and the CLDR locale in which a language writes times and numbers there.
 
 A region is a country code of ISO 3166, such as `US`. It counts only for the languages that CLDR
 has in that country: `en_US` and `es_US`, but no `de_US`. Without it, English is British.
@@ -9,6 +9,9 @@ from functools import cache
 
 from babel import Locale, localedata
 from babel.core import get_global
+from babel.numbers import format_percent, get_decimal_symbol, get_group_symbol
+
+from quorate_counting.publishing.numbers import SAMPLE, NumberFormat
 
 _CODE = re.compile(r"[A-Z]{2}")
 _NO_COUNTRIES = frozenset({"EU", "EZ", "QO", "UN", "XA", "XB", "ZZ"})
@@ -62,6 +65,27 @@ def regional_date_pattern(language: str, region: str) -> str:
     pattern = _full_date_pattern(locale)
     is_usual = pattern == _full_date_pattern(_USUAL_LOCALES.get(language, language))
     return "" if is_usual else re.sub(r"\by\b", "yyyy", pattern)
+
+
+def number_texts(locale: str) -> dict[str, str]:
+    """Return a locale's translations of the texts that say how to write a number."""
+    decimal_mark = get_decimal_symbol(locale)
+    _, group_size = Locale.parse(locale).decimal_formats[None].grouping
+    # Not Babel's `format_decimal`, which drops Switzerland's apostrophes if there are two.
+    whole = NumberFormat(decimal_mark, get_group_symbol(locale), group_size).grouped("1234567")
+    return {
+        SAMPLE: f"{whole}{decimal_mark}8",
+        "%(whole)s.%(decimals)s": f"%(whole)s{decimal_mark}%(decimals)s",
+        "{}%": format_percent(0, locale=locale).replace("0", "{}"),
+    }
+
+
+@cache
+def number_locale(language: str, region: str) -> str:
+    """Return a locale such as `es_MX`, or "" if the region writes numbers as the language does."""
+    locale = regional_locale(language, region)
+    is_usual = not locale or number_texts(locale) == number_texts(language)
+    return "" if is_usual else locale
 
 
 def _full_date_pattern(locale: str) -> str:

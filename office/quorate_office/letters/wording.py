@@ -13,14 +13,13 @@ import math
 from collections.abc import Callable, Iterator, Mapping, Sequence
 
 from babel.lists import format_list
-from babel.numbers import format_decimal, get_decimal_symbol, get_group_symbol
 from babel.units import format_unit
 from markupsafe import Markup, escape
 
 from quorate_counting.definition import ELECTION_CODES
 from quorate_counting.display import visible
 from quorate_counting.publishing import markup
-from quorate_counting.shares import WeightUnit
+from quorate_counting.publishing.sentences import decimal, format_weight
 from quorate_office.i18n import (
     LANGUAGES,
     USUAL_CONVENTIONS,
@@ -501,7 +500,7 @@ class Wording:
         if not text:
             return text, subject
         for language in LANGUAGES:
-            original = Wording(language)
+            original = Wording(language, self._conventions)
             before, _, after = original.plain("repeat.text", title="\0").partition("\0")
             if text.startswith(before) and text.endswith(after):
                 title = text.removeprefix(before).removesuffix(after)
@@ -639,16 +638,15 @@ class Wording:
             if letter.name != guest_name(letter.number):
                 yield "letter.share", self.share(letter.weight, ballot.weight_unit)
         elif ballot.weighted and letter.weight != 1:
-            yield "letter.weight", str(self.number(letter.weight))
+            yield "letter.weight", self.number(letter.weight)
 
-    def number(self, amount: int) -> Markup:
+    def number(self, amount: int) -> str:
         """Format a number with thousands separators."""
-        return escape(format_decimal(amount, locale=self._locale))
+        return decimal(amount, 0, self._translations.gettext)
 
     def share(self, weight: int, unit: str) -> str:
         """Format a weight as the share that it stands for."""
-        decimal_mark = get_decimal_symbol(self._locale)
-        return WeightUnit(unit).readable(weight, decimal_mark, get_group_symbol(self._locale))
+        return format_weight(weight, unit, self._translations.gettext)
 
     def names(self, names: Sequence[str]) -> Markup:
         """Format a list of names, such as `Ann, Ben and Cyn`."""

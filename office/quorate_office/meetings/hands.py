@@ -462,8 +462,8 @@ def _check_totals(plan: HandsPlan, hands: Hands) -> None:
         raise MeetingRefused(ActionOutcome.TOO_MANY_HANDS, because)
     if sum(hands.weights) > voting.weight:
         unit = WeightUnit(plan.meeting.terms.weight_unit)
-        weight = unit.format(sum(hands.weights))
-        most = unit.format(voting.weight)
+        weight = as_message(sum(hands.weights), unit)
+        most = as_message(voting.weight, unit)
         because = Message(
             f"that adds up to {weight}, and those entitled had only {most}; check the numbers and "
             "the attendance",

@@ -65,7 +65,7 @@ class _Words:
         self._first_day = from_microseconds(minutes.meeting.began_us).astimezone(zone).date()
         self.gettext = translations(language, conventions).gettext
         self._region = conventions.region
-        self.number = Wording(language).number
+        self.number = Wording(language, conventions).number
 
     def moment(self, microseconds: int) -> str:
         """Format a date and time."""

@@ -77,7 +77,7 @@ class Organisation:
         mail: the account that mail is sent through.
         colour: of the header and the buttons of members' pages and mails, as `#rrggbb`.
         sign_in: the provider that members can sign in with. Saving the provider sets it.
-        region: the country whose form of dates and times is used, such as `US`.
+        region: the country whose form of dates, times and numbers is used, such as `US`.
         shares_word: the word in place of "weight" and "share", such as `tantièmes`.
     """
 

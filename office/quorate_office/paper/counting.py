@@ -32,6 +32,7 @@ from quorate_office.paper import marking
 from quorate_office.paper.poll import Poll, unexpected
 from quorate_office.paper.typed import Given, merged
 from quorate_office.refusal import Refused
+from quorate_office.roll.shares.reading import as_message
 from quorate_office.store.database import Store
 from quorate_office.store.locks import retrying
 from quorate_proto.signing.actions import ID_BYTES
@@ -264,7 +265,7 @@ def _too_many_papers(poll: Poll, line: Line, *, names_weight: bool) -> Message:
         code="paper-too-many-of",
         papers=line.papers,
         marks=line.marks,
-        weight=poll.unit.format(line.weight),
+        weight=as_message(line.weight, poll.unit),
     )
 
 

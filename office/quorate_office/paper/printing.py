@@ -9,11 +9,11 @@ from functools import partial
 from typing import NamedTuple
 
 import jinja2
-from babel.numbers import get_decimal_symbol
 from markupsafe import Markup
 
 from quorate_client.validation import from_microseconds
 from quorate_counting.paper import offered
+from quorate_counting.publishing.numbers import number_format
 from quorate_counting.publishing.rule_wording import describe_rules
 from quorate_counting.publishing.secrecy_notices import (
     key_holder_notice,
@@ -165,7 +165,8 @@ def _render(part: str, poll: Poll, organisation: Organisation, **variables: obje
         return print_template("paper/printed.html", language, organisation.conventions)
 
     def share(weight: int, language: str = default_language) -> str:
-        return poll.unit.format(weight, get_decimal_symbol(language))
+        gettext = translations(language, organisation.conventions).gettext
+        return poll.unit.format(weight, number_format(gettext).decimal_mark)
 
     page = template(default_language).render(
         variables,

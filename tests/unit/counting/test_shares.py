@@ -31,7 +31,7 @@ def test_a_weight_is_shown_as_its_share(text, share):
     ],
 )
 def test_a_share_is_read_with_thousands_and_without_empty_decimals(unit, weight, share):
-    assert WeightUnit(unit).readable(weight) == share
+    assert WeightUnit(unit).brief(weight) == share.replace(",", "")
     assert format_weight(weight, unit, NullTranslations().gettext) == share
 
 

@@ -9,6 +9,8 @@ import pytest
 
 from quorate_cli.main import main
 from quorate_cli.output import times
+from quorate_counting.publishing.percentages import percentage
+from quorate_counting.shares import WeightUnit
 from quorate_office.i18n import (
     LANGUAGES,
     Conventions,
@@ -23,6 +25,9 @@ from quorate_office.letters.mailing import LetterElection
 from quorate_office.letters.wording import Wording
 from quorate_office.organisation.mail_account import SettingError
 from quorate_office.organisation.settings import FILE_NAME, Organisation
+from quorate_office.roll.shares.reading import Scale, as_message, read_share
+from quorate_web.server.i18n.errors import error_text
+from quorate_web.server.i18n.locales import Localizer
 
 EVENING = datetime(2027, 1, 1, 20, tzinfo=UTC)
 MIDNIGHT = datetime(2027, 1, 8, tzinfo=ZoneInfo("Europe/Berlin"))
@@ -44,6 +49,48 @@ OTHER_MEANINGS = ("no two letters share a sheet", "The lists share", "share plac
 )
 def test_time_follows_the_region_where_cldr_has_the_language_there(language, region, written):
     assert format_time(EVENING, language, region=region) == written
+
+
+@pytest.mark.parametrize(
+    ("language", "region", "share", "percent"),
+    [
+        ("es", "", "1.234.567,50", "12,5\xa0%"),
+        ("es", "MX", "1,234,567.50", "12.5%"),
+        ("de", "MX", "1.234.567,50", "12,5\xa0%"),
+        ("de", "CH", "1'234'567.50", "12.5%"),
+        ("fr", "CH", "1'234'567,50", "12,5%"),
+        ("fr", "CA", "1\xa0234\xa0567,50", "12,5\xa0%"),
+        ("pt", "PT", "1\xa0234\xa0567,50", "12,5%"),
+        ("en", "IN", "12,34,567.50", "12.5%"),
+        ("en", "ZA", "1\xa0234\xa0567,50", "12,5%"),
+    ],
+)
+@pytest.mark.parametrize("shares_word", ["", "units"])
+def test_numbers_follow_the_region(language, region, share, percent, shares_word):
+    conventions = Conventions(region, shares_word)
+    page = Localizer(language, UTC, conventions)
+    letter = Wording(language, conventions)
+    unit = WeightUnit("0.01")
+    assert page.format_weight(123_456_750, unit.text) == share
+    assert letter.share(123_456_750, unit.text) == share
+    assert page.format_number(1_234_567) == share[:-3]
+    assert letter.number(1_234_567) == share[:-3]
+    assert percentage(1, 8, (), page.catalogue.gettext) == percent
+    typed = read_share(share, Scale(unit), page_mark=page.numbers.decimal_mark, is_total=True)
+    assert typed == 123_456_750
+
+
+def test_share_in_a_field_or_an_error_has_the_regions_decimal_mark():
+    page = Localizer("es", UTC, Conventions("MX"))
+    assert page.format_typed_weight(1125, "0.001") == "1.125"
+    in_error = page.render(error_text(as_message(1125, WeightUnit("0.001"))))
+    assert re.sub("[\u2068\u2069]", "", in_error) == "1.125"
+
+
+def test_plural_follows_a_number_as_the_region_writes_it():
+    text = translations("es", Conventions("MX")).gettext("{} spoilt")
+    assert text.format("1.000").endswith("marcado")
+    assert text.format("1,000").endswith("marcados")
 
 
 def test_brief_time_follows_the_region():

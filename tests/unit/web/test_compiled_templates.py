@@ -6,6 +6,7 @@ import jinja2
 import pytest
 
 from quorate_office import i18n
+from quorate_office.i18n import load_catalogue
 from quorate_web.server import rendering
 from quorate_web.server.i18n import locales
 from quorate_web.server.settings import Settings
@@ -24,7 +25,7 @@ def compiled(tmp_path, monkeypatch):
     monkeypatch.setattr(
         i18n, "read_po", lambda file, locale: names.append(locale) or read(file, locale)
     )
-    monkeypatch.setattr(locales, "translations", i18n.translations.__wrapped__)
+    monkeypatch.setattr(locales, "translations", lambda language, _: load_catalogue(language))
     monkeypatch.setattr(rendering, "LANGUAGES", ("de",))
     monkeypatch.setattr(rendering, "_compiled_templates", rendering._CompiledTemplates)  # noqa: SLF001
     monkeypatch.setattr(rendering, "_read_template", lambda _: SOURCE)

@@ -13,7 +13,13 @@ from quorate_counting.publishing.percentages import percentage
 from quorate_counting.publishing.sentences import CountWording, decimal, display_names
 from quorate_counting.publishing.verdict import quorum_reasons
 from quorate_office import i18n
-from quorate_office.i18n import DESK_LANGUAGES, LANGUAGES, read_catalogue, translations
+from quorate_office.i18n import (
+    DESK_LANGUAGES,
+    LANGUAGES,
+    load_catalogue,
+    read_catalogue,
+    translations,
+)
 from quorate_office.i18n.plurals import PLURAL
 from quorate_office.letters.wording import Wording
 from quorate_office.paper import typed
@@ -108,7 +114,7 @@ def test_a_missing_text_is_english(tmp_path, monkeypatch):
     monkeypatch.setattr(i18n, "VOTERS_FOLDER", tmp_path)
     entries = 'msgid "Yes"\nmsgstr "Pour"\n\nmsgid "No"\nmsgstr ""\n'
     (tmp_path / "fr.po").write_text(entries, "utf-8-sig")
-    gettext = translations.__wrapped__("fr").gettext
+    gettext = load_catalogue("fr").gettext
     assert [*map(gettext, ("Yes", "No", "Abstain"))] == ["Pour", "No", "Abstain"]
 
 

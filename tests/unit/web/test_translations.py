@@ -10,7 +10,7 @@ from babel.messages.catalog import Catalog
 
 from quorate_counting.registry import METHODS
 from quorate_office import i18n
-from quorate_office.i18n import DESK_LANGUAGES, LANGUAGES, page_form, read_catalogue
+from quorate_office.i18n import DESK_LANGUAGES, LANGUAGES, load_catalogue, page_form, read_catalogue
 from quorate_office.i18n.plurals import PLURAL
 from quorate_office.letters.wording import TEXTS, Wording
 from quorate_web.i18n import update
@@ -155,14 +155,14 @@ def test_a_new_desk_language_is_one_catalogue(source: Catalog, tmp_path, monkeyp
     italian = updated_catalogue("it", source)
     assert ids(italian) == ids(source)
     assert '"it": "Italiano"' in "".join(trustee_files({"it": italian}).values())
-    gettext = i18n.translations.__wrapped__("it").gettext
+    gettext = load_catalogue("it").gettext
     assert (gettext("Audit log"), gettext("Minutes")) == ("Registro", "Verbale")
 
 
 @pytest.mark.parametrize("language", DESK_LANGUAGES[1:])
 def test_voters_texts_load_none_of_the_officers(language, source: Catalog, monkeypatch) -> None:
     monkeypatch.setattr(i18n, "CATALOGUE_FOLDER", Path("missing"))
-    catalogue = i18n.translations.__wrapped__(language)
+    catalogue = load_catalogue(language)
     for message in filter(is_for_voters, source):
         if message.pluralizable:
             catalogue.ngettext(*message.id, 2)
@@ -181,6 +181,7 @@ def test_a_new_language_starts_as_english_and_is_listed_in_the_booth(source: Cat
     texts = json.loads(generated[BOOTH / "locales/eo.json"])
     assert texts.pop("=EEEE, d MMMM yyyy").endswith("MMMM yyyy")
     assert texts.pop("={}%") == "{}%"
+    assert texts.pop("=1,234,567.8").split() == ["1", "234", "567,8"]
     assert texts == booth_texts() | {"who.log-out": "Elsaluti"}
     assert '"eo": "Esperanto"' in generated[BOOTH / "ui/i18n.js"]
 

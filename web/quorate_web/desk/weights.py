@@ -1,7 +1,5 @@
 """Reads the form field for a member's weight or share, which `weights.html` shows."""
 
-from babel.numbers import get_decimal_symbol
-
 from quorate_client import Client
 from quorate_office.roll import members
 from quorate_web.desk.request import DeskContext
@@ -9,7 +7,7 @@ from quorate_web.desk.request import DeskContext
 
 def decimal_mark(ctx: DeskContext) -> str:
     """Return the decimal mark with which the officer's pages show shares."""
-    return get_decimal_symbol(ctx.language)
+    return ctx.site.renderer.localizers[ctx.language].numbers.decimal_mark
 
 
 def typed_weight(ctx: DeskContext, client: Client, login: str = "") -> int:

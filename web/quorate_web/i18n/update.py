@@ -25,7 +25,6 @@ from babel import Locale, localedata
 from babel.messages.catalog import Catalog, Message
 from babel.messages.extract import extract
 from babel.messages.pofile import write_po
-from babel.numbers import format_percent, get_decimal_symbol, get_group_symbol
 from jinja2.ext import babel_extract
 
 from quorate_office.i18n import (
@@ -39,6 +38,7 @@ from quorate_office.i18n import (
     read_catalogue,
 )
 from quorate_office.i18n.plurals import lacks_form
+from quorate_office.i18n.regions import number_texts
 from quorate_office.i18n.shares_word import VARIANTS, fit_variant
 from quorate_office.letters.wording import TEXTS as LETTER_TEXTS
 from quorate_web.i18n.messages import source_messages
@@ -234,9 +234,7 @@ def _cldr_formats(language: str) -> dict[str, str]:
     return {
         "en_GB": language,
         "EEEE, d MMMM yyyy": re.sub(r"\by\b", "yyyy", date_pattern),
-        "{whole}.{decimals}": f"{{whole}}{get_decimal_symbol(language)}{{decimals}}",
-        "{thousands},{units}": f"{{thousands}}{get_group_symbol(language)}{{units}}",
-        "{}%": format_percent(0, locale=language).replace("0", "{}"),
+        **number_texts(language),
     }
 
 

@@ -39,6 +39,7 @@ from quorate_office.i18n import (
     date_pattern,
     midnight_pattern,
     minute_after,
+    number_sample,
     translate_markup,
 )
 from quorate_office.i18n.regions import regional_locale
@@ -210,6 +211,7 @@ def _environment(
         gettext=partial(translate_markup, localizer.catalogue),
         language=localizer.language,
         languages=LANGUAGE_NAMES,
+        number_sample=number_sample(localizer.language, settings.region),
         site=settings,
         time_locale=regional_locale(localizer.language, settings.region),
     )

@@ -9,13 +9,12 @@ from datetime import tzinfo
 from itertools import groupby
 from typing import NamedTuple
 
-from babel.numbers import format_decimal, format_percent
-
+from quorate_counting.publishing.sentences import decimal
 from quorate_office.checks.continuous.commands import NODE, Commands
 from quorate_office.checks.continuous.history import Entry, Stage
 from quorate_office.checks.continuous.troubles import Key, Kind, Trouble
 from quorate_office.checks.dns_records import Record
-from quorate_office.i18n import format_time, translations
+from quorate_office.i18n import Conventions, format_time, translations
 from quorate_office.mail.message import Mail, one_line
 from quorate_office.organisation.settings import Organisation
 from quorate_office.relay.turn_mail import compose_note
@@ -373,10 +372,11 @@ def _describe(trouble: Trouble, language: str, zone: tzinfo | None, region: str)
     when = ""
     if trouble.time:
         when = format_time(trouble.time.astimezone(zone), language, region=region)
-    return translations(language).gettext(text) % {
+    gettext = translations(language, Conventions(region)).gettext
+    return gettext(text) % {
         "name": trouble.key.subject,
-        "free": format_decimal(trouble.free_bytes // 1_000_000, locale=language),
-        "percent": format_percent(trouble.used_percent / 100, locale=language),
+        "free": decimal(trouble.free_bytes // 1_000_000, 0, gettext),
+        "percent": gettext("{}%").format(round(trouble.used_percent)),
         "when": when,
     }
 

@@ -24,8 +24,9 @@ _BEFORE_SMALL_FRACTION = re.compile("(?<=[0-9])(?=[¼-¾⅐-⅞¹²³⁴-⁹])")
 _MIXED = re.compile("([0-9]+)[ -]([0-9]+) ?/ ?([0-9]+)")
 _EXPONENT = re.compile(r"[0-9](?:[.,][0-9]+)?e-[0-9]{1,2}")
 _GROUPED_DIGITS = re.compile("[1-9][0-9]{0,2}([.,][0-9]{3})+")
+_LAKHS = "[1-9][0-9]?(?:,[0-9]{2})+,[0-9]{3}"  # as India writes: 12,34,567
 _NUMBER = {
-    ".": re.compile(r"([0-9]*|[1-9][0-9]{0,2}(?:[,][0-9]{3})+)(?:[.]([0-9]+))?"),
+    ".": re.compile(r"([0-9]*|[1-9][0-9]{0,2}(?:[,][0-9]{3})+|" + _LAKHS + r")(?:[.]([0-9]+))?"),
     ",": re.compile(r"([0-9]*|[1-9][0-9]{0,2}(?:[.][0-9]{3})+)(?:[,]([0-9]+))?"),
 }
 """A number's whole part and its decimals, by decimal mark. The other mark may set off thousands."""

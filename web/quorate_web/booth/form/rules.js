@@ -6,7 +6,7 @@
 
 import { formatWeight } from "../formats/definition.js";
 import { isCumulative, isMotion, isYesOrNo, transfersSurplus } from "../formats/questions.js";
-import { _, currentLanguage } from "../ui/i18n.js";
+import { _, numberFormat } from "../ui/i18n.js";
 
 /** @typedef {import("../formats/questions.js").Question} Question */
 /** @typedef {{at_least?: string | number, more_than?: string | number}} Threshold */
@@ -53,7 +53,10 @@ function* weightRules(question, unit) {
 }
 
 /** @param {number} weight @param {string} unit */
-const amountOf = (weight, unit) => formatWeight({ weight_unit: unit }, weight, currentLanguage());
+const amountOf = (weight, unit) => formatWeight({ weight_unit: unit }, weight, numberFormat());
+
+/** @param {number} amount */
+const percent = (amount) => `${amount}${numberFormat().percentSign}`;
 
 /** @returns {[number, number, string][]} */
 const fractions = () => [
@@ -74,9 +77,9 @@ const fractions = () => [
 function share({ at_least, more_than }, unit = "") {
   const written = String(more_than ?? at_least);
   const [top, bottom] = written.split("/").map(Number);
-  if (top === bottom) return _("{}%", 100);
+  if (top === bottom) return percent(100);
   const words = fractions().find(([above, below]) => above * bottom === below * top)?.[2];
-  const amount = bottom === 100 ? _("{}%", top) : (words ?? (bottom ? written : amountOf(top, unit)));
+  const amount = bottom === 100 ? percent(top) : (words ?? (bottom ? written : amountOf(top, unit)));
   return more_than ? _("more than {}", amount) : _("at least {}", amount);
 }
 

@@ -12,6 +12,7 @@ import { CodedError } from "../errors.js";
 import { regroupBits, toHex } from "./bytes.js";
 import { fromJson } from "./canonical_json.js";
 import { ballotWeights, checkMeetingVote, meetingFields } from "./meeting.js";
+import { ENGLISH, formatNumber } from "./numbers.js";
 import { needsVersion3, needsVersion5, needsVersion6, needsWeights, question } from "./questions.js";
 import { data, fieldError, flag, integer, list, matching, object, oneOf, text } from "./schema.js";
 import { electionHash } from "./signed_messages.js";
@@ -174,23 +175,20 @@ export const ballotWeight = (definition, { number, weight }) =>
   (definition.meeting && ballotWeights(definition.meeting).get(number)) ?? classOf(definition, weight);
 
 /**
- * Return a weight as the share that it stands for, as `WeightUnit.readable` does.
+ * Return a weight as the share that it stands for, as `format_weight` in `sentences.py` does.
  *
  * @param {{weight_unit?: string}} definition
  * @param {number | bigint} weight
- * @param {string} [language]
+ * @param {import("./numbers.js").NumberFormat} [format]
  */
-export function formatWeight({ weight_unit: unit }, weight, language = "en") {
-  const numbers = new Intl.NumberFormat(language, { useGrouping: true });
-  if (!unit) return numbers.format(weight);
+export function formatWeight({ weight_unit: unit }, weight, format = ENGLISH) {
+  if (!unit) return formatNumber(weight, format);
   if (unit.startsWith("1/")) return `${weight}${unit.slice(1)}`;
   const places = unit.length - "0.".length;
   const digits = String(weight).padStart(places + 1, "0");
-  const whole = numbers.format(BigInt(digits.slice(0, -places)));
+  const whole = digits.slice(0, -places);
   const decimals = digits.slice(-places);
-  if (Number(decimals) === 0) return whole;
-  const decimalMark = numbers.format(0.5).charAt(1);
-  return `${whole}${decimalMark}${decimals}`;
+  return formatNumber(Number(decimals) === 0 ? whole : `${whole}.${decimals}`, format);
 }
 
 /**

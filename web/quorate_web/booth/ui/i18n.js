@@ -8,6 +8,7 @@ import { getJson } from "../api/http.js";
 import { digest } from "../crypto/encoding.js";
 import { CodedError, ERROR_MESSAGES } from "../errors.js";
 import { toBase64, utf8 } from "../formats/bytes.js";
+import { ENGLISH, formatNumber, readSample } from "../formats/numbers.js";
 import { formatTime } from "../times.js";
 import { VoterError } from "../voter/voter_error.js";
 import { make, verbatim } from "./dom.js";
@@ -22,6 +23,8 @@ const catalogues = {};
 let language = "en";
 /** How each language writes times in the organisation's region. @type {Record<string, {locale: string, pattern: string}>} */
 let regionalTimes = {};
+/** A sample of each language's numbers, if the region has its own. @type {Record<string, string>} */
+let regionalNumbers = {};
 /** In each language, the texts with the organisation's word for shares. @type {Record<string, Record<string, string>>} */
 let sharesTexts = {};
 let sharesWord = "";
@@ -34,9 +37,10 @@ const LONGEST_SYMBOL = 2;
 /**
  * Take the organisation's region and its word for shares. If its texts do not load, the usual ones stay.
  *
- * @param {{regional_times?: typeof regionalTimes, shares_word?: string}} site
+ * @param {{regional_numbers?: typeof regionalNumbers, regional_times?: typeof regionalTimes, shares_word?: string}} site
  */
 export async function setConventions(site) {
+  regionalNumbers = site.regional_numbers ?? {};
   const offered = Object.entries(site.regional_times ?? {});
   regionalTimes = Object.fromEntries(offered.filter(([, style]) => DATE_PATTERN.test(style.pattern)));
   if (!site.shares_word || !WORD.test(site.shares_word)) return;
@@ -78,7 +82,11 @@ export function setLanguage(wanted) {
 
 export const currentLanguage = () => language;
 
-export const decimalMark = () => new Intl.NumberFormat(language).format(0.5).charAt(1);
+/** Return how to write and read numbers. A page that the server has drawn names the format of its figures. */
+export function numberFormat() {
+  const regional = regionalNumbers[language] ?? globalThis.document?.documentElement.dataset.numberSample;
+  return readSample(regional) ?? readSample(_("{}%", _("1,234,567.8"))) ?? ENGLISH;
+}
 
 /**
  * Return a text. `count` among the values chooses between `KEY` and `KEY.one`.
@@ -150,9 +158,9 @@ function template(key, values) {
 export const inflect = (text, values) =>
   text.replace(/\{(\w+), plural,((?: \w+ \{[^{}]*\})+)\}/g, (_all, name, listed) => {
     const forms = Object.fromEntries([...listed.matchAll(/(\w+) \{([^{}]*)\}/g)].map((each) => each.slice(1)));
-    const [whole, decimals = ""] = written(typeof values === "object" ? values[name] : values).split(decimalMark());
+    const [whole, decimals = ""] = written(typeof values === "object" ? values[name] : values).split(numberFormat().decimalMark);
     const rules = new Intl.PluralRules(language, { minimumFractionDigits: Math.min(decimals.length, 20) });
-    return forms[rules.select(Number(`${whole.replace(/[\s.,]/g, "")}.${decimals}`))] ?? forms.other;
+    return forms[rules.select(Number(`${whole.replace(/[\s.,'’]/g, "")}.${decimals}`))] ?? forms.other;
   });
 
 /**
@@ -210,7 +218,7 @@ export function retranslate(root) {
 
 /** @param {Value} value */
 function written(value) {
-  if (typeof value === "number") return new Intl.NumberFormat(language).format(value);
+  if (typeof value === "number") return formatNumber(value, numberFormat());
   // Not `instanceof`: where something has wrapped the page's `Date`, a worker's dates fail that test.
   if (!value || typeof value === "string") return String(value ?? "");
   const { locale, pattern = _("EEEE, d MMMM yyyy") } = regionalTimes[language] ?? {};

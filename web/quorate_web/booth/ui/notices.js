@@ -5,7 +5,7 @@ import { formatWeight } from "../formats/definition.js";
 import { MIN_BALLOTS } from "../formats/meeting.js";
 import { fold, hint, paragraph } from "./components.js";
 import { grouped, make, verbatim } from "./dom.js";
-import { _, currentLanguage, live, localized, onLanguageChange, withName } from "./i18n.js";
+import { _, currentLanguage, live, localized, numberFormat, onLanguageChange, withName } from "./i18n.js";
 
 /** @typedef {import("../formats/definition.js").Definition} Definition */
 /** @typedef {import("../api/login.js").Voter} Voter */
@@ -129,5 +129,5 @@ export function weightNotice(definition, weight) {
   const weighted = questions.filter((question) => question.weighted !== false).length;
   if (!weighted || (weight === 1 && classes.length === 1)) return null;
   if (!weight_unit) return hint(weight > 1 && weighted < questions.length ? "about.weight-some" : "about.weight", { count: weight });
-  return make("p", { class: "hint" }, live(() => _("Your share is %(share)s.", { share: formatWeight(definition, weight, currentLanguage()) })));
+  return make("p", { class: "hint" }, live(() => _("Your share is %(share)s.", { share: formatWeight(definition, weight, numberFormat()) })));
 }

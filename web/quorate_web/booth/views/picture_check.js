@@ -9,8 +9,9 @@
 import { winnersOf } from "../counting/margins.js";
 import { withNewNames } from "../counting/write_ins.js";
 import { choiceName, gradeName } from "../form/rules.js";
+import { readNumber } from "../formats/numbers.js";
 import { isMotion } from "../formats/questions.js";
-import { _, decimalMark } from "../ui/i18n.js";
+import { _, numberFormat } from "../ui/i18n.js";
 
 /** @typedef {import("../formats/questions.js").Question} Question */
 /** @typedef {import("../counting/margins.js").Result} Result */
@@ -139,9 +140,7 @@ function isNamed(element, name = "") {
 
 /** Return the first number in an element, such as 1250.5 for "1,250.50" and 85 for "85/1000". @param {Element} element */
 function numberIn(element) {
-  const [written = ""] = element.textContent?.match(/\d[\d\s.,]*/) ?? [];
-  const [whole, decimals = "0"] = written.split(decimalMark());
-  return Number(`${whole.replace(/\D/g, "")}.${decimals}`);
+  return parseFloat(readNumber(element.textContent ?? "", numberFormat()));
 }
 
 /** @param {Element} segment */

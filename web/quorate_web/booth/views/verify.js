@@ -13,7 +13,7 @@ import { formatWeight } from "../formats/definition.js";
 import { needsWeights } from "../formats/questions.js";
 import { button, buttonRow, hint, paragraph, successBox, title } from "../ui/components.js";
 import { grouped, make, saveFile, verbatim } from "../ui/dom.js";
-import { _, currentLanguage, keyFor, live, localized, translate, withName } from "../ui/i18n.js";
+import { _, keyFor, live, localized, numberFormat, translate, withName } from "../ui/i18n.js";
 import { showFinalStep, showStep } from "../ui/navigation.js";
 import { fingerprintOf, headingOf } from "../ui/notices.js";
 import { readTokenOf } from "../voter/read_token.js";
@@ -120,7 +120,7 @@ function partListOffer(file) {
 }
 
 /** Return a weight as a share, if the election has shares. @param {{weight_unit?: string}} unit @param {number | bigint} weight */
-const share = (unit, weight) => formatWeight(unit, weight, currentLanguage());
+const share = (unit, weight) => formatWeight(unit, weight, numberFormat());
 
 /** Return a list under a heading, or nothing without lines. @param {string} heading @param {unknown[]} lines */
 function listOf(heading, lines) {

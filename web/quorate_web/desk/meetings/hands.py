@@ -13,7 +13,6 @@ from datetime import datetime
 from hashlib import sha256
 from typing import NamedTuple
 
-from babel.numbers import get_decimal_symbol
 from starlette.responses import Response
 
 from quorate_client import Client, LocalError, validation
@@ -50,6 +49,7 @@ from quorate_web.desk.meetings.meeting_request import (
     show_form,
 )
 from quorate_web.desk.request import DeskContext
+from quorate_web.desk.weights import decimal_mark
 from quorate_web.server.form import Form
 from quorate_web.server.i18n import Text
 from quorate_web.server.i18n.errors import error_text
@@ -211,7 +211,7 @@ async def _add_up_ticks(ctx: DeskContext, plan: HandsPlan) -> AddedUp:
 async def _parse_totals(ctx: DeskContext, plan: HandsPlan) -> Hands:
     """Return the typed totals, of which an empty one is 0. Raises FormError."""
     scale = await asyncio.to_thread(lambda: scale_of(plan, readable_codes(ctx)))
-    decimal_mark = get_decimal_symbol(ctx.language)
+    page_mark = decimal_mark(ctx)
     totals = {"heads": list[int](), "weights": list[int]()}
     errors = list[FieldError]()
     for measure in plan.measures:
@@ -219,7 +219,7 @@ async def _parse_totals(ctx: DeskContext, plan: HandsPlan) -> Hands:
             field = f"{measure}{choice}"
             text = ctx.form.text(field) or "0"
             try:
-                totals[measure].append(read_total(text, measure, scale, decimal_mark))
+                totals[measure].append(read_total(text, measure, scale, page_mark))
             except LocalError as error:
                 errors.append(FieldError(field, refusal_text(error)))
     if errors:

@@ -88,7 +88,7 @@ class RemovedPage(Page):
 
 
 def parse_member_form(form: Form, page_mark: str) -> MemberForm:
-    """Read a member's form. `page_mark` is the decimal mark of the officer's language."""
+    """Read a member's form. `page_mark` is the decimal mark of the officer's pages."""
     login = form.value("name")
     language = form.value("spoken") if "spoken" in form else None
     if not login and not language:

@@ -7,10 +7,11 @@ from gettext import NullTranslations
 from operator import itemgetter
 
 from babel import Locale
-from babel.numbers import format_decimal, get_decimal_symbol, get_group_symbol
 from babel.units import format_unit
 
 from quorate_counting.display import isolated
+from quorate_counting.publishing.numbers import NumberFormat, number_format
+from quorate_counting.publishing.sentences import format_weight
 from quorate_counting.shares import WeightUnit
 from quorate_office.i18n import (
     LANGUAGES,
@@ -52,6 +53,11 @@ class Localizer:
     def catalogue(self) -> NullTranslations:
         """The translations, which are read when a page first needs them."""
         return translations(self.language, self.conventions)
+
+    @cached_property
+    def numbers(self) -> NumberFormat:
+        """The marks in a number."""
+        return number_format(self.catalogue.gettext)
 
     def render(self, message: Text) -> str:
         """Translate a text and fill in its values."""
@@ -97,16 +103,16 @@ class Localizer:
 
     def format_number(self, value: int) -> str:
         """Format a number with thousands separators."""
-        return format_decimal(value, locale=self.locale)
+        digits = self.numbers.grouped(str(abs(value)))
+        return f"-{digits}" if value < 0 else digits
 
     def format_weight(self, weight: int, unit: str = "") -> str:
         """Format a weight as a number, or as a share if there is a `WeightUnit`."""
-        decimal_mark = get_decimal_symbol(self.locale)
-        return WeightUnit(unit).readable(weight, decimal_mark, get_group_symbol(self.locale))
+        return format_weight(weight, unit, self.catalogue.gettext)
 
     def format_typed_weight(self, weight: int, unit: str = "") -> str:
         """Format a weight for a field. A mark between thousands would make it ambiguous there."""
-        return WeightUnit(unit).format(weight, get_decimal_symbol(self.locale))
+        return WeightUnit(unit).format(weight, self.numbers.decimal_mark)
 
 
 @lru_cache(256)

@@ -38,7 +38,7 @@ from quorate_client import (
 )
 from quorate_client.api.voting import Challenge
 from quorate_counting.answer_words import misplaced
-from quorate_office.i18n import LANGUAGES, date_pattern
+from quorate_office.i18n import LANGUAGES, date_pattern, number_sample
 from quorate_office.i18n.regions import regional_locale
 from quorate_proto.signing.ed25519 import SIGNATURE_BYTES
 from quorate_proto.signing.encoding import from_base64, to_base64
@@ -167,6 +167,7 @@ async def site(ctx: RequestContext) -> Response:
             ],
             "portal": settings.portal_url,
             "portal_mails": settings.portal_mails,
+            "regional_numbers": _regional_numbers(settings.region),
             "regional_times": _regional_times(settings.region),
             "shares_word": settings.shares_word,
             "sign_in": settings.sign_in,
@@ -181,6 +182,13 @@ async def site(ctx: RequestContext) -> Response:
         del response.headers["Access-Control-Allow-Origin"]
         del response.headers["Cache-Control"]
     return ctx.remember_language(response)
+
+
+@lru_cache(1)
+def _regional_numbers(region: str) -> dict[str, str]:
+    """Return the format of numbers in each language that has its own in a region."""
+    samples = {language: number_sample(language, region) for language in LANGUAGES}
+    return {language: sample for language, sample in samples.items() if sample}
 
 
 @lru_cache(1)

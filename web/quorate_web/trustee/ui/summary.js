@@ -3,6 +3,7 @@
 
 import { fromUtf8 } from "../../booth/formats/bytes.js";
 import { formatWeight } from "../../booth/formats/definition.js";
+import { readSample } from "../../booth/formats/numbers.js";
 import { isCumulative, isMotion, maxScoreOf, votesToSpread } from "../../booth/formats/questions.js";
 import { make, verbatim } from "../../booth/ui/dom.js";
 import { threshold } from "../../booth/formats/trustees.js";
@@ -16,7 +17,8 @@ function rules(definition) {
   const { classes, trustees } = definition;
   const count = classes.reduce((sum, { holders }) => sum + holders, 0);
   const isWeighted = classes.some(({ weight }) => weight > 1);
-  const share = (/** @type {number} */ weight) => (definition.weight_unit ? formatWeight(definition, weight, language()) : weight);
+  const numbers = readSample((1234567.8).toLocaleString(language()));
+  const share = (/** @type {number} */ weight) => (definition.weight_unit ? formatWeight(definition, weight, numbers) : weight);
   const late = definition.late_roll ? "summary.late" : "summary.no-late";
   const [first, last, complaints] = [definition.wait_board, definition.wait_last, definition.complaints].map(duration);
   return {
