@@ -19,7 +19,7 @@ from quorate_counting.result import QuorumCheck
 from quorate_counting.rules import Headcount, Presence
 from quorate_proto.signing.encoding import from_json
 from quorate_proto.v1.ballot_pb2 import Receipt
-from quorate_proto.v1.election_pb2 import ChoiceCount, Election
+from quorate_proto.v1.election_pb2 import Annulment, ChoiceCount, Election
 from quorate_proto.v1.members_pb2 import Member
 from quorate_record.formats.signed_messages import Signer
 
@@ -459,6 +459,7 @@ class Results:
         unlike_at_most: those are upper bounds, since the ballots are deleted.
         excess_votes: by question id, the void write-in votes that exceed what one person may get,
             such as a name given twice. A question may be missing, as after a deletion.
+        annulment: who annulled the election when, and the result that it had published before.
     """
 
     outcome: GetResultsOutcome
@@ -473,6 +474,7 @@ class Results:
     )
     unlike_at_most: bool = False
     excess_votes: Mapping[str, int] = field(default_factory=dict[str, int])
+    annulment: Annulment | None = None
 
 
 @dataclass(frozen=True, slots=True)

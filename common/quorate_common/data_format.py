@@ -57,6 +57,7 @@ class DataFormat(enum.IntEnum):
     An election that ends before a restore is dealt with is held, until it is reopened or published.
     A meeting's chair counts rare weights unless the vote's draft has `withhold_rare_weights`.
     Members get hashes in place of rare votes, and a hosted desk keeps its keys' passphrases.
+    An election that is annulled keeps its published result.
     """
 
 

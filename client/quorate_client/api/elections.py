@@ -95,6 +95,7 @@ class ElectionsApi(ClientBase):
             unlike_votes=unlike_votes,
             unlike_at_most=response.unlike_at_most,
             excess_votes=dict(response.excess_votes),
+            annulment=response.annulment if response.HasField("annulment") else None,
         )
 
     async def get_removal(

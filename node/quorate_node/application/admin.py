@@ -10,6 +10,7 @@ travels as the `attachment`, and the signed arguments have only its hash.
 
 import functools
 from collections.abc import Callable, Coroutine, Mapping, Sequence
+from contextlib import suppress
 from hashlib import sha256
 from typing import Any, NamedTuple, ParamSpec, TypeVar, cast
 
@@ -18,7 +19,7 @@ from quorate_common.messages import Message
 from quorate_counting.decision import needs_meeting
 from quorate_counting.definition import MAX_TITLE_BYTES, Definition, DefinitionError
 from quorate_counting.pitfalls import find_pitfalls
-from quorate_node.application import secrecy, validation
+from quorate_node.application import annulments, secrecy, validation
 from quorate_node.application.clock_leaps import ClockChecks
 from quorate_node.application.erasure import find_erased
 from quorate_node.application.queries import ResultQueries, fit_page
@@ -34,6 +35,7 @@ from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.actions import action_message, row_signer
 from quorate_proto.signing.encoding import MemberError, from_base64
 from quorate_record.action_types import (
+    Annul,
     CountPapers,
     Delete,
     DropElectorate,
@@ -142,15 +144,42 @@ class AdminApplication:
             return rejection
         if isinstance(action, SetClockBack):
             await self.clock_checks.check_setting_back()
-        if isinstance(action, Delete):
-            # The result cannot be counted again without the ballots, so the command carries it.
-            kept_result = await self.results.result_to_keep(action.name, timeout_s)
-            if isinstance(kept_result, Outcome):
-                return kept_result
+        kept_result = await self._result_to_keep(act.what, action, timeout_s)
+        if isinstance(kept_result, Outcome):
+            return kept_result
+        if kept_result is not None:
             act.kept.CopyFrom(kept_result)
 
         act.by = await self._enter_signer(signer, timeout_s)
         return await self._replica.propose(pb.Command(act=act), timeout_s)
+
+    async def _result_to_keep(
+        self, what: str, action: object, timeout_s: float
+    ) -> pb.KeptResult | Outcome | None:
+        """Return the result for an action that discards ballots, or the action's rejection.
+
+        The result cannot be counted again without the ballots, so the command carries it.
+        """
+        if isinstance(action, Delete):
+            return await self.results.result_to_keep(action.name, timeout_s)
+        if what == "annul":
+            return await self._result_to_annul(action, timeout_s)
+        return None
+
+    async def _result_to_annul(self, action: object, timeout_s: float) -> pb.KeptResult:
+        """Return what an annulment keeps of its election's result; often nothing."""
+
+        def find_election(state: Elections) -> Election | None:
+            if isinstance(action, Annul):
+                return state.elections.get(action.name)
+            if isinstance(action, SealedAction):
+                with suppress(ValueError):  # the state machine rejects a malformed hash
+                    return state.sealed(from_base64(action.fields.get("election")))
+            return None
+
+        return await annulments.result_to_keep(
+            self._replica, self.results, find_election, timeout_s
+        )
 
     async def _check_hold(self, action: object) -> None:
         """Refuse an action on a held election in a cluster whose format cannot store its effect."""
@@ -365,6 +394,8 @@ class AdminApplication:
             name=validation.name(command.name),
             reason=validation.reason(command.reason),
         )
+        action = Annul(cleaned.name, cleaned.reason)
+        cleaned.kept.CopyFrom(await self._result_to_annul(action, timeout_s))
         return await self._propose_as(
             pb.Command(withdraw_election=cleaned), signer, officer, timeout_s
         )

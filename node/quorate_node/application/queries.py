@@ -73,6 +73,7 @@ from quorate_replication.state.ballot_box.contest import ContestBox, CountFacts
 from quorate_replication.state.ballot_box.sealed import SealedBox
 from quorate_replication.state.collections import Page, SortedView, paginate
 from quorate_replication.state.commands.all_voted import have_all_voted
+from quorate_replication.state.commands.annulments import Annulment, annulment_of
 from quorate_replication.state.commands.corrections import Summary, corrections_of
 from quorate_replication.state.commands.decisions import withdrawn_from
 from quorate_replication.state.commands.deletion import check_deletion, expire_us, finish_us
@@ -222,6 +223,8 @@ class ElectionView:
     """Whether it has closed because all had voted."""
     part_of: str = ""
     """The name of the set that it belongs to."""
+    annulment: Annulment | None = None
+    """None unless it is annulled, and in lists."""
 
     @property
     def is_over(self) -> bool:
@@ -366,6 +369,7 @@ def find(state: Elections, name: str, reader: Reader) -> ElectionView | None:
         withdrawn=withdrawn_from(state, election),
         announced_us=state.audit_log.time_of(election.request_id) if is_announced else 0,
         corrections=corrections_of(state, election),
+        annulment=annulment_of(state, election),
     )
 
 
@@ -751,13 +755,8 @@ class ResultQueries:
         if takes_write_ins and not view.box.e and await self.awaits_review(name, timeout_s):
             return ActOutcome.AWAITS_WRITE_INS
 
-        store = self.record_store
-        if view.box.e and store is not None:
-            # Of a sealed election, keep how many ballots were lost or withheld in the count.
-            progress = await store.progress(view.box.e, _BY_HASH, timeout_s, INSIDER)
-            if progress is None:
-                return KeptResult()
-            losses = await store.losses(progress)
+        if view.box.e and self.record_store is not None:
+            losses = await self.find_losses(view, timeout_s)
             return KeptResult(**losses._asdict())
 
         left_s = timeout_s - (monotonic() - started)
@@ -768,6 +767,14 @@ class ResultQueries:
         if len(compressed) > limits.MAX_KEPT_RESULT_BYTES or len(result) > limits.MAX_RESULT_BYTES:
             return ActOutcome.RESULT_TOO_LARGE
         return KeptResult(result=compressed)
+
+    async def find_losses(self, view: ElectionView, timeout_s: float) -> Losses:
+        """Return how many ballots were lost or withheld in the count of a sealed election."""
+        store = self.record_store
+        if not view.box.e or store is None:
+            return Losses()
+        progress = await store.progress(view.box.e, _BY_HASH, timeout_s, INSIDER)
+        return Losses() if progress is None else await store.losses(progress)
 
     async def awaits_review(self, name: str, timeout_s: float) -> bool:
         """Return whether a result is undecided, and has write-ins that nobody has reviewed."""
@@ -780,12 +787,9 @@ class ResultQueries:
         if view.paper is not None and view.has_uncounted_paper:
             uncounted = Headcount(view.paper.marks - view.paper.ballots, view.missing_weight or 0)
             doubts = replace(doubts, papers=uncounted)
-        store = self.record_store
-        if view.box.e and store is not None:
-            progress = await store.progress(view.box.e, _BY_HASH, timeout_s, INSIDER)
-            losses = Losses() if progress is None else await store.losses(progress)
-            withheld = Headcount(losses.withheld_ballots, losses.withheld_weight)
-            doubts = replace(doubts, withheld=withheld)
+        losses = await self.find_losses(view, timeout_s)
+        withheld = Headcount(losses.withheld_ballots, losses.withheld_weight)
+        doubts = replace(doubts, withheld=withheld)
 
         written_results = json.loads(lookup.result)["questions"]
         for question, written in zip(view.terms.questions, written_results, strict=True):

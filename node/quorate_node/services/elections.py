@@ -9,6 +9,7 @@ from google.protobuf.duration_pb2 import Duration
 
 from quorate_counting.rules import Headcount
 from quorate_node.admission.concurrency import StreamLimiter
+from quorate_node.application.annulments import annulment_message
 from quorate_node.application.queries import ElectionView, Stage, VotersElection
 from quorate_node.application.removals import Inquirer
 from quorate_node.application.rounds import Round
@@ -462,6 +463,7 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
         )
         if lookup.view is not None and lookup.stage is Stage.ANNULLED:
             reply.annulled_because = lookup.view.annulled_because
+            reply.annulment.CopyFrom(annulment_message(lookup.view))
         if lookup.view is not None and lookup.stage is Stage.AVAILABLE:
             reply.result = lookup.result
             reply.casting_votes.update(lookup.casting_votes)

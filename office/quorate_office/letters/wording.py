@@ -11,6 +11,7 @@ Translations are in `quorate_office.i18n`.
 
 import math
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from functools import partial
 
 from babel.lists import format_list
 from babel.units import format_unit
@@ -520,7 +521,8 @@ class Wording:
     def cancelled(self, mailing: Mailing) -> str:
         """Return why an election is annulled, or when a meeting was to be, without markup."""
         if isinstance(mailing.ballot, AnnulledElection):
-            sentences = [self.annulled_because(mailing.ballot.reason)]
+            sentences = [self.annulled_because(mailing.ballot.annulment.reason)]
+            sentences += self._annulled_counts(mailing, mailing.ballot)
             sentences.append(self.plain("mail.annulled.next"))
             if mailing.ballot.is_part:
                 sentences.append(self.plain("set.annulled"))
@@ -529,6 +531,16 @@ class Wording:
             return ""
         starts = self._local_time(mailing, mailing.ballot.opens_us)
         return self.plain("meeting.cancelled", starts=starts)
+
+    def _annulled_counts(self, mailing: Mailing, election: AnnulledElection) -> list[str]:
+        """Return what the count of an election, or those of a set's parts, had shown."""
+        gettext = self._translations.gettext
+        format_local = partial(self._local_time, mailing)
+        sentences = election.annulment.describe_count(gettext, format_local, one_line)
+        for part in election.counted_parts:
+            sentences.append(one_line(part.title) + self.plain("colon"))
+            sentences += part.describe_count(gettext, format_local, one_line)
+        return sentences
 
     def annulled_because(self, reason: str) -> str:
         """Return the sentence with an officer's or a restore's reason, without markup."""

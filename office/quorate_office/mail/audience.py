@@ -174,7 +174,7 @@ def _cancellation_subject(directory: Directory, name: str) -> Audience:
     if election is None:
         return _meeting_subject(directory, name, Kind.CANCELLATION)
     invited = require_invited(directory, election)
-    described = describe_annulled(election)
+    described = describe_annulled(directory.client, election)
     return Audience(
         described, election.identity.hex(), letters=(), skipped={}, only=(), invited=invited
     )

@@ -286,7 +286,8 @@ def _find_subject(client: Client | None, codes: CodeList, order: Order) -> _Subj
         )
     if order.kind == Kind.CANCELLATION and topic.annulled_because and not topic.meeting:
         invited = require_invited(Directory(client, codes), topic)
-        return _Subject(describe_annulled(topic), identity=topic.identity.hex(), readers=invited)
+        annulled = describe_annulled(client, topic)
+        return _Subject(annulled, identity=topic.identity.hex(), readers=invited)
     _require_invitation(order)
     require_own_mail(topic, order.kind)
     election, is_verified = election_from_cluster(client, topic)

@@ -233,7 +233,7 @@ class Act(_message.Message):
     """since version 6; see quorate.v1.ActRequest"""
     @_builtins.property
     def kept(self) -> Global___KeptResult:
-        """since version 5, for "delete": added by the proposing node, and not signed"""
+        """since version 5, for "delete" and "annul": added by the proposing node, and not signed"""
 
     @_builtins.property
     def adopted(self) -> Global___Adoption:
@@ -400,6 +400,7 @@ class KeptResult(_message.Message):
     COPIES_FIELD_NUMBER: _builtins.int
     WITHHELD_BALLOTS_FIELD_NUMBER: _builtins.int
     WITHHELD_WEIGHT_FIELD_NUMBER: _builtins.int
+    ANNULLED_FIELD_NUMBER: _builtins.int
     result: _builtins.bytes
     """of an election with a definition: the canonical result, compressed (RFC 1950)"""
     unopened: _builtins.int
@@ -408,6 +409,8 @@ class KeptResult(_message.Message):
     withheld_ballots: _builtins.int
     """since format 6, as is the next"""
     withheld_weight: _builtins.int
+    annulled: _builtins.bytes
+    """since format 10, for an annulment: a quorate.v1.AnnulledResult, compressed (RFC 1950)"""
     def __init__(
         self,
         *,
@@ -416,10 +419,11 @@ class KeptResult(_message.Message):
         copies: _builtins.int = ...,
         withheld_ballots: _builtins.int = ...,
         withheld_weight: _builtins.int = ...,
+        annulled: _builtins.bytes = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["copies", b"copies", "result", b"result", "unopened", b"unopened", "withheld_ballots", b"withheld_ballots", "withheld_weight", b"withheld_weight"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["annulled", b"annulled", "copies", b"copies", "result", b"result", "unopened", b"unopened", "withheld_ballots", b"withheld_ballots", "withheld_weight", b"withheld_weight"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -700,19 +704,25 @@ class WithdrawElection(_message.Message):
     REQUEST_ID_FIELD_NUMBER: _builtins.int
     NAME_FIELD_NUMBER: _builtins.int
     REASON_FIELD_NUMBER: _builtins.int
+    KEPT_FIELD_NUMBER: _builtins.int
     request_id: _builtins.bytes
     name: _builtins.str
     reason: _builtins.str
+    @_builtins.property
+    def kept(self) -> Global___KeptResult:
+        """since format 10; added by the proposing node"""
+
     def __init__(
         self,
         *,
         request_id: _builtins.bytes = ...,
         name: _builtins.str = ...,
         reason: _builtins.str = ...,
+        kept: Global___KeptResult | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["kept", b"kept"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["name", b"name", "reason", b"reason", "request_id", b"request_id"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["kept", b"kept", "name", b"name", "reason", b"reason", "request_id", b"request_id"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

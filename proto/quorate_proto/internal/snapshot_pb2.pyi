@@ -545,6 +545,7 @@ class ElectionState(_message.Message):
     RESTORE_FIELD_NUMBER: _builtins.int
     REACHED_US_FIELD_NUMBER: _builtins.int
     HOLD_FIELD_NUMBER: _builtins.int
+    ANNULLED_RESULT_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     creator: _builtins.str
     request_id: _builtins.bytes
@@ -562,6 +563,8 @@ class ElectionState(_message.Message):
     """since version 8: its last opening, end or deadline before the cluster clock was set back"""
     hold: _builtins.int
     """since version 10: a `Hold` of state/election.py"""
+    annulled_result: _builtins.bytes
+    """since version 10: see KeptResult.annulled (command.proto)"""
     @_builtins.property
     def groups(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]: ...
     @_builtins.property
@@ -633,10 +636,11 @@ class ElectionState(_message.Message):
         restore: Global___RestoreState | None = ...,
         reached_us: _builtins.int = ...,
         hold: _builtins.int = ...,
+        annulled_result: _builtins.bytes = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["access", b"access", "contest", b"contest", "corrections", b"corrections", "deletion", b"deletion", "eligible", b"eligible", "paper", b"paper", "restore", b"restore", "sealed", b"sealed"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["access", b"access", "annulled_because", b"annulled_because", "born_closed", b"born_closed", "choices", b"choices", "contest", b"contest", "corrections", b"corrections", "creator", b"creator", "creator_since", b"creator_since", "deletion", b"deletion", "electorate", b"electorate", "eligible", b"eligible", "end_us", b"end_us", "entered", b"entered", "extensions", b"extensions", "groups", b"groups", "hold", b"hold", "late_extensions", b"late_extensions", "name", b"name", "paper", b"paper", "reached_us", b"reached_us", "request_id", b"request_id", "restore", b"restore", "sealed", b"sealed", "tally", b"tally"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["access", b"access", "annulled_because", b"annulled_because", "annulled_result", b"annulled_result", "born_closed", b"born_closed", "choices", b"choices", "contest", b"contest", "corrections", b"corrections", "creator", b"creator", "creator_since", b"creator_since", "deletion", b"deletion", "electorate", b"electorate", "eligible", b"eligible", "end_us", b"end_us", "entered", b"entered", "extensions", b"extensions", "groups", b"groups", "hold", b"hold", "late_extensions", b"late_extensions", "name", b"name", "paper", b"paper", "reached_us", b"reached_us", "request_id", b"request_id", "restore", b"restore", "sealed", b"sealed", "tally", b"tally"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -1519,6 +1519,7 @@ class GetResultsResponse(_message.Message):
     UNLIKE_VOTES_FIELD_NUMBER: _builtins.int
     UNLIKE_AT_MOST_FIELD_NUMBER: _builtins.int
     EXCESS_VOTES_FIELD_NUMBER: _builtins.int
+    ANNULMENT_FIELD_NUMBER: _builtins.int
     outcome: Global___GetResultsOutcome.ValueType
     annulled_because: _builtins.str
     """the officer's reason, if it is annulled"""
@@ -1561,6 +1562,10 @@ class GetResultsResponse(_message.Message):
         review declared the others invalid. No hash covers them. A question may be missing, as after a deletion.
         """
 
+    @_builtins.property
+    def annulment(self) -> Global___Annulment:
+        """if it is annulled"""
+
     def __init__(
         self,
         *,
@@ -1574,14 +1579,154 @@ class GetResultsResponse(_message.Message):
         unlike_votes: _abc.Iterable[Global___UnlikeVotes] | None = ...,
         unlike_at_most: _builtins.bool = ...,
         excess_votes: _abc.Mapping[_builtins.str, _builtins.int] | None = ...,
+        annulment: Global___Annulment | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["annulment", b"annulment"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["annulled_because", b"annulled_because", "casting_votes", b"casting_votes", "counts", b"counts", "excess_votes", b"excess_votes", "outcome", b"outcome", "result", b"result", "unlike_at_most", b"unlike_at_most", "unlike_votes", b"unlike_votes", "waits_for", b"waits_for", "write_ins", b"write_ins"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["annulled_because", b"annulled_because", "annulment", b"annulment", "casting_votes", b"casting_votes", "counts", b"counts", "excess_votes", b"excess_votes", "outcome", b"outcome", "result", b"result", "unlike_at_most", b"unlike_at_most", "unlike_votes", b"unlike_votes", "waits_for", b"waits_for", "write_ins", b"write_ins"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___GetResultsResponse: _TypeAlias = GetResultsResponse  # noqa: Y015
+
+@_typing.final
+class Annulment(_message.Message):
+    """Who annulled an election when, and how far its count had come. It stays when the election is deleted."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    TIME_FIELD_NUMBER: _builtins.int
+    OFFICER_FIELD_NUMBER: _builtins.int
+    COUNTED_FIELD_NUMBER: _builtins.int
+    PUBLISHED_FIELD_NUMBER: _builtins.int
+    RESULT_FIELD_NUMBER: _builtins.int
+    DEFINITION_FIELD_NUMBER: _builtins.int
+    officer: _builtins.str
+    """as in a remark"""
+    counted: _builtins.bool
+    """it had a result"""
+    published: _builtins.bool
+    """that result had been published"""
+    definition: _builtins.bytes
+    """as in GetElectionResponse, if `result` is set"""
+    @_builtins.property
+    def time(self) -> _timestamp_pb2.Timestamp:
+        """unset after WithdrawElection in lab mode"""
+
+    @_builtins.property
+    def result(self) -> Global___AnnulledResult:
+        """The published result. Unset if it was annulled before data format 10, or if it is too large to keep."""
+
+    def __init__(
+        self,
+        *,
+        time: _timestamp_pb2.Timestamp | None = ...,
+        officer: _builtins.str = ...,
+        counted: _builtins.bool = ...,
+        published: _builtins.bool = ...,
+        result: Global___AnnulledResult | None = ...,
+        definition: _builtins.bytes = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _typing.Literal["result", b"result", "time", b"time"]  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["counted", b"counted", "definition", b"definition", "officer", b"officer", "published", b"published", "result", b"result", "time", b"time"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___Annulment: _TypeAlias = Annulment  # noqa: Y015
+
+@_typing.final
+class AnnulledResult(_message.Message):
+    """A published result, as the node that proposed its annulment had it. It decides nothing any more."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    @_typing.final
+    class CastingVotesEntry(_message.Message):
+        DESCRIPTOR: _descriptor.Descriptor
+
+        KEY_FIELD_NUMBER: _builtins.int
+        VALUE_FIELD_NUMBER: _builtins.int
+        key: _builtins.str
+        value: _builtins.bool
+        def __init__(
+            self,
+            *,
+            key: _builtins.str = ...,
+            value: _builtins.bool = ...,
+        ) -> None: ...
+        _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+        def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+        _ClearFieldArgType: _TypeAlias = _typing.Literal["key", b"key", "value", b"value"]  # noqa: Y015
+        def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+        def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+    @_typing.final
+    class WriteInsEntry(_message.Message):
+        DESCRIPTOR: _descriptor.Descriptor
+
+        KEY_FIELD_NUMBER: _builtins.int
+        VALUE_FIELD_NUMBER: _builtins.int
+        key: _builtins.str
+        value: _builtins.bytes
+        def __init__(
+            self,
+            *,
+            key: _builtins.str = ...,
+            value: _builtins.bytes = ...,
+        ) -> None: ...
+        _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+        def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+        _ClearFieldArgType: _TypeAlias = _typing.Literal["key", b"key", "value", b"value"]  # noqa: Y015
+        def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+        def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+    RESULT_FIELD_NUMBER: _builtins.int
+    CASTING_VOTES_FIELD_NUMBER: _builtins.int
+    WRITE_INS_FIELD_NUMBER: _builtins.int
+    WITHHELD_BALLOTS_FIELD_NUMBER: _builtins.int
+    WITHHELD_WEIGHT_FIELD_NUMBER: _builtins.int
+    MISSING_PAPERS_FIELD_NUMBER: _builtins.int
+    MISSING_WEIGHT_FIELD_NUMBER: _builtins.int
+    PAPER_DONE_FIELD_NUMBER: _builtins.int
+    LOST_BALLOTS_FIELD_NUMBER: _builtins.int
+    LOST_WEIGHT_FIELD_NUMBER: _builtins.int
+    result: _builtins.bytes
+    """as in GetResultsResponse, as are the next two"""
+    withheld_ballots: _builtins.int
+    """The ballots that the count lacked. They may have left a question undecided."""
+    withheld_weight: _builtins.int
+    missing_papers: _builtins.int
+    missing_weight: _builtins.int
+    paper_done: _builtins.bool
+    """the tellers had finished without those papers"""
+    lost_ballots: _builtins.int
+    lost_weight: _builtins.int
+    @_builtins.property
+    def casting_votes(self) -> _containers.ScalarMap[_builtins.str, _builtins.bool]: ...
+    @_builtins.property
+    def write_ins(self) -> _containers.ScalarMap[_builtins.str, _builtins.bytes]: ...
+    def __init__(
+        self,
+        *,
+        result: _builtins.bytes = ...,
+        casting_votes: _abc.Mapping[_builtins.str, _builtins.bool] | None = ...,
+        write_ins: _abc.Mapping[_builtins.str, _builtins.bytes] | None = ...,
+        withheld_ballots: _builtins.int = ...,
+        withheld_weight: _builtins.int = ...,
+        missing_papers: _builtins.int = ...,
+        missing_weight: _builtins.int = ...,
+        paper_done: _builtins.bool = ...,
+        lost_ballots: _builtins.int = ...,
+        lost_weight: _builtins.int = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["casting_votes", b"casting_votes", "lost_ballots", b"lost_ballots", "lost_weight", b"lost_weight", "missing_papers", b"missing_papers", "missing_weight", b"missing_weight", "paper_done", b"paper_done", "result", b"result", "withheld_ballots", b"withheld_ballots", "withheld_weight", b"withheld_weight", "write_ins", b"write_ins"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___AnnulledResult: _TypeAlias = AnnulledResult  # noqa: Y015
 
 @_typing.final
 class UnlikeVotes(_message.Message):

@@ -16,12 +16,13 @@ without an electorate all publish the shared chain, so it has nothing that is fo
 
 from bisect import bisect_left
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from itertools import islice
 from operator import attrgetter
 from typing import NamedTuple, cast
 
-from quorate_proto.signing.encoding import from_json, to_json
+from quorate_proto.signing.encoding import FieldReader, from_json, to_json
 from quorate_proto.signing.merkle import MerkleTree
 from quorate_record.formats.signed_messages import Head
 from quorate_replication.state import limits
@@ -33,6 +34,8 @@ UNPUBLISHED = b"-"
 """The chain that no record holds. Other chains are named by an election hash or a meeting's id."""
 
 _POSITION = attrgetter("position")
+_INDEXED = (b'"what":"annul"}', b'"what":"count"}')
+"""The ends of the rows that `last_about` finds. Canonical JSON sorts `what` last."""
 
 
 class Entry(NamedTuple):
@@ -85,6 +88,7 @@ class AuditLog:
         self._rows: list[Entry] = []
         self._chains: dict[bytes, list[Entry]] = {}
         self._positions: dict[bytes, int] = {}  # by action id; the cluster's own rows have no id
+        self._last_about: dict[tuple[str, str], Entry] = {}  # by action and election name
         self._tree = MerkleTree()
         self._shared_tree = MerkleTree()
         self._bytes = 0
@@ -115,6 +119,18 @@ class AuditLog:
             self._shared_tree.append(row)
         self._tree.append(row)
         self._bytes += len(row)
+        if row.endswith(_INDEXED):
+            self._index(entry)
+
+    def _index(self, entry: Entry) -> None:
+        with suppress(ValueError):  # a row about a sealed election has no name
+            fields = FieldReader(from_json(entry.row))
+            name = FieldReader(fields.mapping("object")).text("name")
+            self._last_about[fields.text("what"), name] = entry
+
+    def last_about(self, action_name: str, election_name: str) -> Entry | None:
+        """Return the last row "annul" or "count" that names an election."""
+        return self._last_about.get((action_name, election_name))
 
     def has_id(self, action_id: bytes) -> bool:
         """Return whether a row has this id."""

@@ -240,6 +240,8 @@ class Election(Generic[Box_co]):
     """The ids of extensions, notices and withdrawals of candidates that were late in that way."""
     annulled_because: str = ""
     """An officer's reason; empty unless it is annulled."""
+    annulled_result: bytes = b""
+    """The result that was published before the annulment; see `commands/annulments.py`."""
     creator_since: int = 0
     """The creator's `Voter.since`, because the name may later belong to another person."""
     eligible: Eligible | None = None

@@ -18,6 +18,7 @@ from quorate_replication.state.ballot_box import BoxSummary
 from quorate_replication.state.ballot_box.contest import ContestBox
 from quorate_replication.state.ballot_box.sealed import SealedBox
 from quorate_replication.state.commands import (
+    annulments,
     audit_rows,
     deletion,
     electorates,
@@ -275,7 +276,10 @@ class Elections(StateStore):
         earlier = self.withdrawals.get(command.request_id)
         if earlier is not None:
             return earlier.outcome if earlier.name == command.name else Outcome.REQUEST_ID_REUSED
-        return withdraw(self, command.request_id, command.name, command.reason, batch)
+        outcome = withdraw(self, command.request_id, command.name, command.reason, batch)
+        if outcome is Outcome.ANNULLED:
+            annulments.keep_result(self, command.name, command.kept, batch.version)
+        return outcome
 
     def _set_creators(self, command: pb.SetCreators, batch: pb.Batch) -> Outcome:
         """Set the groups that may create elections."""

@@ -365,6 +365,7 @@ class SnapshotLoader:
             restore=Restore.load(record.restore) if record.HasField("restore") else None,
             hold=_parse_or_refuse(Hold, record.hold),
             reached_us=record.reached_us,
+            annulled_result=record.annulled_result,
         )
         self.state.add_election(self._election)
 
@@ -785,6 +786,7 @@ def _election_record(election: Election) -> pb.ElectionState:
         restore=None if election.restore is None else election.restore.save(),
         hold=election.hold,
         reached_us=election.reached_us,
+        annulled_result=election.annulled_result,
     )
     election.box.save(record)
     if election.eligible is not None:

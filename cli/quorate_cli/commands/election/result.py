@@ -16,6 +16,7 @@ from quorate_cli.options.common import (
 )
 from quorate_cli.options.prompts import ReaderOption, VoterKeyOption, read_as_voter
 from quorate_cli.output import console
+from quorate_cli.output.annulments import annulled_count_lines
 from quorate_cli.output.outcomes import Deleted, rejected, require_available
 from quorate_client import Client
 from quorate_client.files.output import BALLOTS, RESULT, check_output, write_output
@@ -105,7 +106,7 @@ def result(  # noqa: PLR0913 - as many ways to write it
         elif form in {Format.TABLE, Format.JSON} and _may_see_names(settings, publications[0]):
             content = _with_names(client, publications[0], form)
         elif form is Format.TABLE:
-            content = _tables(vote, publications)
+            content = _tables(client, vote, publications)
         else:
             content = write_result(publications, form, vote)
     if to is None:
@@ -119,6 +120,8 @@ def _publication(client: Client, part: Election, form: Format, *, wait: bool) ->
     if wait and part.paper.awaited:
         console.print_note(f"note: {describe_awaited_paper(part.paper)}")
     results = client.wait_results(part.name) if wait else client.get_results(part.name)
+    for line in annulled_count_lines(results):
+        console.print_note(f"note: {line}")
     require_available(results)
     publication = fetch_publication(client, part.name, results)
     if form is Format.TABLE or form is Format.HTML:  # the others are the signed result alone
@@ -128,7 +131,7 @@ def _publication(client: Client, part: Election, form: Format, *, wait: bool) ->
     return publication
 
 
-def _tables(vote: Vote, publications: Sequence[Publication]) -> bytes:
+def _tables(client: Client, vote: Vote, publications: Sequence[Publication]) -> bytes:
     """Return each part's table below its name. One election's has the name only at its end."""
     tables = list[bytes]()
     for publication in publications:
@@ -136,8 +139,9 @@ def _tables(vote: Vote, publications: Sequence[Publication]) -> bytes:
         tables.append(heading.encode() + _table(publication))
     for part in vote.parts:
         if part.annulled_because:
-            line = visible(f"{part.name}: annulled: {part.annulled_because}")
-            tables.append(f"{line}\n".encode())
+            lines = [f"{part.name}: annulled: {part.annulled_because}"]
+            lines += annulled_count_lines(client.get_results(part.name))
+            tables.append("".join(f"{visible(line)}\n" for line in lines).encode())
     return b"\n".join(tables)
 
 

@@ -22,6 +22,7 @@ from quorate_cli.options.prompts import (
     read_as_voter,
 )
 from quorate_cli.output import console, election_sets, elections
+from quorate_cli.output.annulments import annulled_count_lines
 from quorate_cli.output.elections import (
     ballot_lines,
 )
@@ -68,6 +69,7 @@ def show(
             return
         [details] = parts
         voters = _named_voters(settings, client, details.election)
+        counts = annulled_count_lines(client.get_results(name)) if vote.is_annulled else []
     if settings.json:
         document = elections.election_json(details)
         if voters:
@@ -76,6 +78,7 @@ def show(
         return
     names = [elections.describe_named_voter(voter.display_name, voter.name) for voter in voters]
     rows = list(elections.election_rows(details, names))
+    rows += [("annulled", line) for line in counts]
     [first, *other_questions] = details.definition.questions
     if (
         not other_questions

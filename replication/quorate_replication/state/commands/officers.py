@@ -49,6 +49,7 @@ from quorate_replication.state.audit_log import SHARED, UNPUBLISHED
 from quorate_replication.state.ballot_box.contest import ContestBox, parse_definition
 from quorate_replication.state.ballot_box.sealed import parse_sealed_definition
 from quorate_replication.state.commands import (
+    annulments,
     clock_back,
     corrections,
     decisions,
@@ -262,7 +263,10 @@ def _set_creators(state: StateStore, action: SetCreators, act: pb.Act, _: pb.Bat
 
 
 def _annul(state: StateStore, action: Annul, act: pb.Act, batch: pb.Batch) -> Outcome:
-    return withdraw(state, act.id, action.name, action.reason, batch)
+    outcome = withdraw(state, act.id, action.name, action.reason, batch)
+    if outcome is Outcome.ANNULLED:
+        annulments.keep_result(state, action.name, act.kept, batch.version)
+    return outcome
 
 
 def _extend(

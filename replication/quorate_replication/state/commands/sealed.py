@@ -45,6 +45,7 @@ from quorate_replication.state.access import Access
 from quorate_replication.state.audit_log import SHARED
 from quorate_replication.state.ballot_box.sealed import SealedBox, parse_sealed_definition
 from quorate_replication.state.commands import electorates, meetings
+from quorate_replication.state.commands.annulments import keep_result
 from quorate_replication.state.commands.audit_rows import action_row
 from quorate_replication.state.commands.paper import why_key_is_unfit
 from quorate_replication.state.commands.sealed_audit import (
@@ -87,6 +88,8 @@ def apply_sealed_action(
     # These take effect only now, because they record a head of the log that must include the row.
     if act.what in ("confirm", "annul"):
         apply_final_action(state, row.payload)
+        if act.what == "annul" and election is not None:
+            keep_result(state, election.name, act.kept, batch.version)
     elif act.what == "close-early" and election is not None:
         _apply_early_close(state, election, row.at_us)
     elif act.what == "paper-done" and election is not None:

@@ -43,7 +43,7 @@ from quorate_office.sealed.key_holder import refusal_to_open, wanted_key
 from quorate_office.votes.lookup import look_up
 from quorate_office.votes.vote import Vote, VoteKind
 from quorate_proto.signing.encoding import to_base64
-from quorate_proto.v1.election_pb2 import Decision
+from quorate_proto.v1.election_pb2 import Decision, Election
 from quorate_web.desk.elections.code_count import CodeCountCard, code_count_card
 from quorate_web.desk.elections.election_form import usual_end
 from quorate_web.desk.elections.key_backup import backup_name
@@ -60,6 +60,7 @@ from quorate_web.desk.mail.mail_state import site_for, untold_annulment, untold_
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.desk.sign_in.offer import PublicLink, Waiting, count_attempts, public_link
+from quorate_web.server.annulments import describe_annulled_count
 from quorate_web.server.form import FormFields
 from quorate_web.server.i18n import Text
 from quorate_web.server.i18n.errors import error_text
@@ -173,6 +174,8 @@ class ElectionPage(Page):
 
     untold: Sequence[Untold]
     """The invited members who do not know that it is annulled, or one of its parts."""
+    annulled_counts: Sequence[tuple[Election, Sequence[str]]]
+    """Each part that was annulled after its count, with the sentences on that."""
 
     # After the count
     outcomes: Sequence[Section]
@@ -295,6 +298,7 @@ async def _show(
         is_stuck=is_stuck,
         too_few_ballots=_too_few_ballots(status),
         untold=await _untold_annulments(ctx, vote),
+        annulled_counts=await _annulled_counts(ctx, vote),
         outcomes=sections(publication, ctx.gettext) if publication else [],
         remarks=remarks_for(ctx, publication) if publication else [],
         named_votes=await read_named_votes(ctx, publication, ctx.gettext),
@@ -324,6 +328,16 @@ async def _untold_annulments(ctx: DeskContext, vote: Vote) -> list[Untold]:
         untold += [await untold_annulment(ctx, Vote.of_election(part)) for part in vote.parts]
         untold += [await untold_removal(ctx, name) for name in vote.removed_parts]
     return [members for members in untold if members is not None]
+
+
+async def _annulled_counts(ctx: DeskContext, vote: Vote) -> list[tuple[Election, list[str]]]:
+    counts = list[tuple[Election, list[str]]]()
+    for part in vote.parts:
+        if not part.annulled_because:
+            continue
+        if sentences := describe_annulled_count(ctx, await ctx.client.get_results(part.name)):
+            counts.append((part, sentences))
+    return counts
 
 
 def _has_untold_change(status: ElectionStatus) -> bool:

@@ -37,6 +37,7 @@ from quorate_counting.paper import complete
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import Election, MyElection
 from quorate_web.server import messages
+from quorate_web.server.annulments import annulled_count_texts
 from quorate_web.server.ballot_form import (
     AnswerError,
     AnswerSummary,
@@ -166,6 +167,8 @@ async def _show_own_ballot(ctx: RequestContext, mine: MyElection) -> Response:
         return ctx.show_message(*messages.on_paper(ctx.site.settings.contact), status=409)
     details = await ctx.site.elections.get(ctx.client, mine.election.name, mine.election)
     if refusal := messages.why_not_open(details):
+        if details.election.annulled_because:
+            refusal += annulled_count_texts(ctx, await ctx.client.get_results(mine.election.name))
         return _show_not_open(ctx, details.election, (*refusal, *_own_participation(ctx, mine)))
     if mine.voted and not details.definition.revote:
         return ctx.show_message(*messages.VOTED, *advice_on_ballot(ctx, mine), status=409)

@@ -29,6 +29,7 @@ from quorate_client.files.ballot_file import SavedBallot, encode_ballot
 from quorate_proto.signing.confusables import skeleton
 from quorate_proto.v1.ballot_pb2 import Receipt
 from quorate_web.server import messages
+from quorate_web.server.annulments import annulled_count_texts
 from quorate_web.server.form import Form, FormFields
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.page import Page
@@ -248,6 +249,8 @@ async def _show_check_result(
     if checked.outcome == CheckBallotOutcome.COUNTED:
         return await _render_receipt(ctx, ballot, checked, fresh=fresh)
     texts = _why_not_counted(checked)
+    if checked.outcome == CheckBallotOutcome.ELECTION_ANNULLED:
+        texts += annulled_count_texts(ctx, await ctx.client.get_results(ballot.election))
     if checked.outcome == CheckBallotOutcome.REPLACED:
         texts = (*texts, messages.if_wrong(ctx.site.settings.contact))
     if checked.outcome in _MISSING and await _was_restored(ctx, ballot.election):

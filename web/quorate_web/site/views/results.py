@@ -34,6 +34,7 @@ from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.record_pb2 import GetSealedElectionResponse
 from quorate_record.election_sets import Part
+from quorate_web.server.annulments import annulled_count_texts
 from quorate_web.server.i18n import End, Text, lazy
 from quorate_web.server.messages import HELD, MessageTexts, annulled, awaits_paper, no_result_yet
 from quorate_web.server.page import Page
@@ -348,7 +349,7 @@ async def _why_pending(ctx: RequestContext, name: str, results: Results) -> Mess
             election = await ctx.client.get_sealed_election(name)
             texts = lazy("The ballots are not counted yet"), *_next_step(election)
         case GetResultsOutcome.ELECTION_ANNULLED:
-            texts = annulled(results.annulled_because)
+            texts = (*annulled(results.annulled_because), *annulled_count_texts(ctx, results))
         case _:
             return None
     return texts
