@@ -23,11 +23,16 @@ from quorate_office.checks.page_check import (
     installed_manifest,
     installed_trustee_page,
 )
-from quorate_office.checks.voting_site import LIBRARY_MISSING
 from quorate_office.letters.mailing import parse_site_url
 from quorate_proto.signing.encoding import digest
 from quorate_record.audit.layers import election_history
-from quorate_record.formats.booth_manifest import differences, hash_of, read_manifest
+from quorate_record.formats.booth_manifest import (
+    INSTALL_TWEETNACL,
+    LACKS_TWEETNACL,
+    differences,
+    hash_of,
+    read_manifest,
+)
 from quorate_record.formats.definition import HASH_BYTES, format_fingerprint, parse_fingerprint
 
 app = typer.Typer(help="Check that a sealed election's voting page is genuine.")
@@ -153,7 +158,7 @@ def check(
             f"signs the new page: {command_line('quorate', 'election', 'page', election)}"
         )
     if served.lacks_library:
-        console.print_note(LIBRARY_MISSING)
+        console.print_note(f"{LACKS_TWEETNACL}; to install it, {INSTALL_TWEETNACL}")
 
     document = {
         "address": served.address,

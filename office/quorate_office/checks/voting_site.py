@@ -26,13 +26,12 @@ from quorate_record.formats.booth_manifest import PATH, TWEETNACL
 
 NO_NODE = "it answers, but reaches no node that takes ballots"
 """The result of `readiness_problem` for a web server that runs without its cluster."""
-LIBRARY_MISSING = Message(
-    "the voting site lacks the library TweetNaCl.js, so Chrome and Edge before version 137, "
-    "Firefox before 130 and Safari before 18.4 cannot cast secret ballots; to install it, save "
-    "https://cdn.jsdelivr.net/npm/tweetnacl@1.0.3/nacl-fast.js in the folder "
-    "/usr/local/share/nodejs/tweetnacl on the site's server",
+OLDER_BROWSERS_FAIL = Message(
+    "members with an older phone or browser cannot cast secret ballots; tell the person who runs "
+    "the voting site: the site's log says what to install",
     code="check-library-missing",
 )
+"""What officers read if the site `lacks_library`. The site's operator gets `INSTALL_TWEETNACL`."""
 
 _TIMEOUT_S = 4.0  # a web server waits up to 3 s for the nodes
 _TIMEOUTS_PER_DEADLINE = 3  # a name may also lead to dead servers, which are tried in turn

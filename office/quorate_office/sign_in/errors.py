@@ -105,15 +105,18 @@ def wrong_redirect(address: str) -> SignInError:
 def out_of_time(seconds: int) -> SignInError:
     """Return the error for a token outside its time."""
     text = (
-        f"the token has expired or is not valid yet, by {seconds} seconds; set the clock of "
-        "this server and of the provider"
+        f"the token has expired or is not valid yet, by {seconds} seconds; ask your operator to "
+        "check the clocks of this server and of the provider"
     )
     return SignInError(Cause.CLOCK, Message(text, code="sign-in-clock", seconds=seconds))
 
 
 def clocks_differ(seconds: int) -> SignInError:
     """Return the error for a provider with another time."""
-    text = f"the clocks of this server and of the provider differ by {seconds} seconds; set both"
+    text = (
+        f"the clocks of this server and of the provider differ by {seconds} seconds; ask your "
+        "operator to check both"
+    )
     return SignInError(Cause.CLOCK, Message(text, code="sign-in-clock-differs", seconds=seconds))
 
 

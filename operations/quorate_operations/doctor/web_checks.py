@@ -8,7 +8,7 @@ from quorate_client import LocalError
 from quorate_client.backups.cluster_files import WEB_SETTINGS
 from quorate_client.files.io import read_file
 from quorate_common.files.parsing import parse_toml
-from quorate_office.checks.voting_site import NO_NODE, readiness_problem
+from quorate_office.checks.voting_site import NO_NODE, lacks_library, readiness_problem
 from quorate_operations.doctor.certificate_checks import check_web_certificate
 from quorate_operations.doctor.model import (
     Finding,
@@ -21,6 +21,9 @@ from quorate_operations.doctor.model import (
 )
 from quorate_operations.hostnames import is_loopback
 from quorate_operations.processes.process_table import web_servers
+from quorate_record.formats.booth_manifest import INSTALL_TWEETNACL, LACKS_TWEETNACL
+
+_LIBRARY_TIMEOUT_S = 4.0
 
 
 def check_web_servers(target: Target) -> Iterator[Finding]:
@@ -50,6 +53,8 @@ def check_web_servers(target: Target) -> Iterator[Finding]:
     for url, problem in problems.items():
         if not problem:
             yield fact("pages-ready", url, "voters can vote there")
+            if lacks_library(url.rstrip("/"), _LIBRARY_TIMEOUT_S):
+                yield warning("pages-lack-library", url, LACKS_TWEETNACL, INSTALL_TWEETNACL)
         elif problem == NO_NODE:
             yield warning("pages-not-ready", url, problem, "see that web server's log")
         else:

@@ -30,6 +30,14 @@ INDEX = "index.html"
 DEPENDENCIES = "dependencies.json"
 TWEETNACL = "vendor/nacl-fast.js"
 """The one dependency. Only browsers without Ed25519 or X25519 load it."""
+LACKS_TWEETNACL = (
+    "the voting site lacks the library TweetNaCl.js, so Chrome and Edge before version 137, "
+    "Firefox before 130 and Safari before 18.4 cannot cast secret ballots"
+)
+INSTALL_TWEETNACL = (
+    "save https://cdn.jsdelivr.net/npm/tweetnacl@1.0.3/nacl-fast.js in the folder "
+    "/usr/local/share/nodejs/tweetnacl on the site's server"
+)
 MAX_FILES = 200
 MAX_BYTES = 16 << 20
 """The size limit of all files together."""

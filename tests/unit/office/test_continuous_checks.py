@@ -212,7 +212,7 @@ def test_alerts_name_the_dns_record_first_and_again_at_the_end():
     assert text.index("works again: vote.example.org A 192.0.2.3\n") < text.index("Find the cause")
     ended = {DOWN: Entry(2, NOW)}
     text = compose_alert(Organisation(), [], ended, [], lacking_records=[record]).text
-    assert "Put this DNS record back now: vote.example.org A 192.0.2.3\n" in text
+    assert "put this DNS record back now: vote.example.org A 192.0.2.3\n" in text
 
 
 def test_a_node_that_keeps_crashing_begins_and_ends_once():

@@ -34,7 +34,7 @@ from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
 from quorate_web.server import tweetnacl
 from quorate_web.server.settings import Settings
-from quorate_web.server.static_files import library_file
+from quorate_web.server.static_files import library_file, warn_of_missing_library
 from quorate_web.site.app import make_app
 from support.browsers.tweetnacl import needs_library
 from support.fakes.fake_admin_cluster import OfficeStandIn
@@ -177,15 +177,21 @@ def test_working_site_mail_and_backup_pass_without_a_mail_being_sent(
     assert "Try the address on a phone too" in page.text
 
 
-def test_site_without_tweetnacl_names_the_browsers_and_a_source(desk, keys, tmp_path, monkeypatch):
+def test_site_without_tweetnacl_sends_the_officer_to_the_operator_and_logs_the_cure(
+    desk, keys, tmp_path, monkeypatch, caplog
+):
     monkeypatch.setattr(tweetnacl, "PREFIXES", ())
     library_file.cache_clear()
+    warn_of_missing_library.cache_clear()
     with serving(voting_site(), *keys) as port:
         change_settings(tmp_path, lambda _: Organisation(site=f"https://{HOST}:{port}"))
         found = rows(result(desk))
     assert "Works" in found["site"]
-    assert "Safari before 18.4 cannot cast secret ballots" in found["browsers"]
-    assert "nacl-fast.js in the folder /usr/local/share/nodejs/tweetnacl" in found["browsers"]
+    assert "older phone or browser cannot cast secret ballots" in found["browsers"]
+    assert "Tell the person who runs the voting site" in found["browsers"]
+    assert "folder" not in found["browsers"]
+    assert "Safari before 18.4 cannot cast secret ballots" in caplog.text
+    assert "nacl-fast.js in the folder /usr/local/share/nodejs/tweetnacl" in caplog.text
 
 
 @needs_library

@@ -11,9 +11,9 @@ from starlette.routing import Mount
 from starlette.testclient import TestClient
 
 from quorate_office.checks.page_check import folder_manifest, installed_manifest
-from quorate_office.checks.voting_site import LIBRARY_MISSING
 from quorate_record.formats.booth_manifest import (
     DEPENDENCIES,
+    INSTALL_TWEETNACL,
     TWEETNACL,
     PageFile,
     read_dependencies,
@@ -143,7 +143,7 @@ def test_build_script_without_apt_downloads_the_pinned_file(served, status, tmp_
 
 
 def test_advice_names_the_build_scripts_source_and_a_folder_where_the_server_looks():
-    url, folder = re.search(r"save (\S+) in the folder (\S+)", str(LIBRARY_MISSING)).groups()
+    url, folder = re.search(r"save (\S+) in the folder (\S+)", INSTALL_TWEETNACL).groups()
     assert f"\nurl={url}\n" in FETCH.read_text()
     saved = Path(folder, url.rpartition("/")[2])
     assert saved in [prefix / FILE for prefix in tweetnacl.PREFIXES]

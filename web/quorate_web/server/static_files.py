@@ -9,6 +9,7 @@ Rule 4. The pages from the login to the receipt carry their styles, which spares
 """
 
 import gzip
+import logging
 import re
 from collections.abc import Mapping
 from contextlib import suppress
@@ -26,6 +27,8 @@ from starlette.types import Receive, Scope, Send
 from quorate_record.formats.booth_manifest import (
     DEPENDENCIES,
     INDEX,
+    INSTALL_TWEETNACL,
+    LACKS_TWEETNACL,
     MANIFEST,
     TWEETNACL,
     read_dependencies,
@@ -35,6 +38,8 @@ from quorate_record.formats.booth_manifest import (
 from quorate_record.formats.booth_page import compact
 from quorate_record.formats.module_bundle import bundle
 from quorate_web.server.tweetnacl import read_library
+
+log = logging.getLogger(__name__)
 
 REVALIDATE = "no-cache"
 IMMUTABLE = "max-age=31536000, immutable"
@@ -157,10 +162,17 @@ def library_file() -> StaticFile:
     return StaticFile(TWEETNACL, read_library(dependencies[TWEETNACL]))
 
 
+@cache
+def warn_of_missing_library() -> None:
+    """Tell the operator what to install. Only the first call logs, since anybody can cause one."""
+    log.warning("%s; to install it, %s", LACKS_TWEETNACL, INSTALL_TWEETNACL)
+
+
 def _library_response(request: Request) -> Response:
     try:
         response = library_file().respond(request)
     except FileNotFoundError:
+        warn_of_missing_library()
         raise HTTPException(404) from None
     response.headers["Access-Control-Allow-Origin"] = "*"  # for a trustee's saved page
     return response

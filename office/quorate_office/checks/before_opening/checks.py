@@ -35,7 +35,7 @@ def check_site(
     # An address of this computer fails, but officers rehearse there.
     is_our_site = finding.verdict in {Verdict.PASSED, Verdict.LAN_ONLY} or is_local_url(url)
     if is_our_site and voting_site.lacks_library(url, TIMEOUT_S):
-        return finding._replace(browser_warning=voting_site.LIBRARY_MISSING)
+        return finding._replace(browser_warning=voting_site.OLDER_BROWSERS_FAIL)
     return finding
 
 

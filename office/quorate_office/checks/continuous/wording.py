@@ -174,10 +174,10 @@ _LAST_BACKUP = _("The last backup is from %(when)s.")
 _FULL_DISK = _("Server %(name)s does not answer. Its disk was full when it last did.")
 _PLANNED = _("Server %(name)s does not answer. It is being set up or restarted.")
 _DELETE_RECORD = _(
-    "Browsers may wait for that server for minutes. Delete this DNS record now, and put it back "
-    "when the server works again:"
+    "Browsers may wait for that server for minutes. Ask whoever manages your domain to delete "
+    "this DNS record now, and to put it back when the server works again:"
 )
-_ADD_RECORD = _("Put this DNS record back now:")
+_ADD_RECORD = _("Ask whoever manages your domain to put this DNS record back now:")
 _ONLY_CUT_OFF = _("The desk could not reach the servers, but they worked. Voting did not stop.")
 _KINDS: Mapping[Kind, tuple[_Words, str]] = {
     Kind.NO_VOTING: (_NO_VOTING, ""),

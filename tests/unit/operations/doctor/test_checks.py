@@ -307,10 +307,11 @@ def test_checks_with_nothing_to_check_report_that(folder):
 
 def test_each_web_server_is_asked_whether_it_takes_ballots(folder):
     answer = [200, b"ready\n"]
+    paths = {"/ready", "/booth/vendor/nacl-fast.js"}
 
     class Ready(BaseHTTPRequestHandler):
         def do_GET(self):
-            self.send_response(answer[0] if self.path == "/ready" else 404)
+            self.send_response(answer[0] if self.path in paths else 404)
             self.end_headers()
             self.wfile.write(answer[1])
 
@@ -321,6 +322,8 @@ def test_each_web_server_is_asked_whether_it_takes_ballots(folder):
         try:
             (folder / "web.toml").write_text(f"entrances = {[up]}")
             assert [each.code for each in CHECKS["pages"](load_target(folder))] == ["pages-ready"]
+            paths.remove("/booth/vendor/nacl-fast.js")
+            assert "nacl-fast.js in the folder" in found("pages", folder)["pages-lack-library"].todo
             (folder / "web.toml").write_text(f"entrances = {[up, down]}")
             answer[:] = 503, b"no node answers\n"
             seen = {code: each.where for code, each in found("pages", folder).items()}
