@@ -259,13 +259,14 @@ def _too_many_papers(poll: Poll, line: Line, *, names_weight: bool) -> Message:
             papers=line.papers,
             marks=line.marks,
         )
+    weight = as_message(line.weight, poll.unit)
     return Message(
-        f"that makes {line.papers} papers of {poll.unit.format(line.weight)} for "
+        f"that makes {line.papers} papers of {weight} for "
         f"{line.marks} marks; check the weight or share, and count again",
         code="paper-too-many-of",
         papers=line.papers,
         marks=line.marks,
-        weight=as_message(line.weight, poll.unit),
+        weight=weight,
     )
 
 

@@ -89,8 +89,8 @@ def test_share_in_a_field_or_an_error_has_the_regions_decimal_mark():
 
 def test_plural_follows_a_number_as_the_region_writes_it():
     text = translations("es", Conventions("MX")).gettext("{} spoilt")
-    assert text.format("1.000").endswith("marcado")
-    assert text.format("1,000").endswith("marcados")
+    assert text.format("1.000").endswith("nulo")
+    assert text.format("1,000").endswith("nulos")
 
 
 def test_brief_time_follows_the_region():

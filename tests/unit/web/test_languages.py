@@ -79,9 +79,9 @@ def test_a_polish_result_agrees_with_its_numbers(number, votes, abstained, peopl
 @pytest.mark.parametrize(
     ("language", "written", "words"),
     [
-        ("fr", "0", "vote valable"),
-        ("fr", "1,5", "vote valable"),
-        ("fr", "2", "votes valables"),
+        ("fr", "0", "suffrage exprimé"),
+        ("fr", "1,5", "suffrage exprimé"),
+        ("fr", "2", "suffrages exprimés"),
         ("pl", "2,5", "głosu ważnego"),
         ("pl", "10\N{NO-BREAK SPACE}022", "głosy ważne"),
         ("pl", "2/1000", "głosu ważnego"),
@@ -107,6 +107,21 @@ def test_dates_and_numbers_are_those_of_the_language():
     assert decimal(1234505, 2, translations("pl").gettext).split() == ["12", "345,05"]
     assert decimal(1234505, 2) == "12345.05"
     assert Wording("it").number(12345) == "12.345"
+
+
+def test_french_avoids_the_terms_that_a_secretary_would_misread():
+    avoided = re.compile(
+        r"bureau|attestation|admis à voter|inscri\w+ au vote papier", re.IGNORECASE
+    )
+    texts = [str(message.string) for message in i18n.read_catalogue("fr")]
+    assert [text for text in texts if avoided.search(text)] == []
+
+
+@pytest.mark.parametrize("language", LANGUAGES)
+def test_the_words_for_winners_have_no_alternative_endings(language):
+    gettext = translations(language).gettext
+    for english in ("Elected", "elected", "{} is elected", "{} are elected"):
+        assert not re.search(r"[(/·*]", gettext(english))
 
 
 def test_a_missing_text_is_english(tmp_path, monkeypatch):
