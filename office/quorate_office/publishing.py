@@ -6,7 +6,7 @@ ballots for other counting programs, if the definition allows it.
 """
 
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from datetime import UTC, datetime, tzinfo
 from pathlib import Path
@@ -19,13 +19,10 @@ from quorate_client import (
 from quorate_client.sync import download_record
 from quorate_counting.answers import SPOILT, Answer, pack
 from quorate_counting.formats import BallotSet, Candidate, write_abif, write_blt
-from quorate_counting.publishing.certificate import (
-    MAX_ORGANISATION_LENGTH,
-    Certificate,
-    certificate,
-)
-from quorate_counting.publishing.code_count import NO_DESK, CodeCount, describe_code_count
+from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH, Certificate
+from quorate_counting.publishing.desk_facts import NO_FACTS, DeskFacts
 from quorate_counting.publishing.export import write_certificate_page
+from quorate_counting.publishing.parts import PartResult
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sentences import (
     capitalized,
@@ -46,7 +43,6 @@ from quorate_office.i18n import (
 from quorate_office.refusal import require_reviewed
 from quorate_office.results.accepted_names import accepted_names
 from quorate_office.results.fetching import (
-    certificate_times,
     describe_irregularities,
     describe_sealed,
     fetch_publication,
@@ -54,8 +50,10 @@ from quorate_office.results.fetching import (
     read_publication,
 )
 from quorate_office.results.named_votes import describe_roll_call
+from quorate_office.results.reports import certify, phrasing_for, report_on
 from quorate_office.results.roll_call import RollCall
 from quorate_office.results.tellers import tellers_of
+from quorate_office.votes.vote import Vote
 from quorate_proto.signing.encoding import FieldReader, from_json, to_base64
 from quorate_record.audit.audit import audit
 from quorate_record.audit.reader import Record
@@ -78,8 +76,10 @@ __all__ = [
 _PAGE_SIZE = 1000
 
 
-def with_tellers(client: Client, folder: Path, publication: Publication) -> Publication:
+def with_tellers(client: Client, folder: Path, publication: PartResult) -> PartResult:
     """Add who counted the paper ballots, if the officer's folder knows. Raises LocalError."""
+    if not isinstance(publication, Publication):
+        return publication
     if not publication.paper or not publication.paper.ballots:
         return publication
     return replace(publication, tellers=tellers_of(folder, client.get_election(publication.name)))
@@ -91,7 +91,7 @@ def write_certificate(  # noqa: PLR0913 - all but the result are optional
     organisation: str = "",
     language: str = SOURCE_LANGUAGE,
     zone: tzinfo | None = UTC,
-    code_count: CodeCount = NO_DESK,
+    facts: DeskFacts = NO_FACTS,
     roll_call: RollCall | None = None,
     conventions: Conventions = USUAL_CONVENTIONS,
 ) -> bytes:
@@ -102,16 +102,17 @@ def write_certificate(  # noqa: PLR0913 - all but the result are optional
         organisation: the body that voted. Without it, the certificate has a line to fill in.
         language: one of `quorate_office.i18n.LANGUAGES`.
         zone: the time zone of the dates. None is this machine's.
-        code_count: a hosted desk's count of codes, from `code_count.count_in_folder`.
+        facts: what the officers' store knows, from `desk_facts.read_desk_facts`.
         roll_call: who voted how, from `named_votes.find_roll_call`.
         conventions: the organisation's.
     """
     words = word_certificate(
-        publication,
+        None,
+        [publication],
         organisation=organisation,
         language=language,
         zone=zone,
-        code_count=code_count,
+        facts=facts,
         roll_call=roll_call,
         conventions=conventions,
     )
@@ -119,16 +120,17 @@ def write_certificate(  # noqa: PLR0913 - all but the result are optional
 
 
 def word_certificate(  # noqa: PLR0913 - as `write_certificate`
-    publication: Publication,
+    vote: Vote | None,
+    results: Sequence[PartResult],
     *,
     organisation: str,
     language: str,
     zone: tzinfo | None,
-    code_count: CodeCount,
+    facts: DeskFacts,
     roll_call: RollCall | None,
     conventions: Conventions,
 ) -> Certificate:
-    """Return the words of `write_certificate`. Raises ValueError."""
+    """Return the words of `write_certificate`, also for the parts of a set. Raises ValueError."""
     if len(organisation) > MAX_ORGANISATION_LENGTH:
         raise ValueError(f"organisation: must be at most {MAX_ORGANISATION_LENGTH} characters")
 
@@ -136,11 +138,11 @@ def word_certificate(  # noqa: PLR0913 - as `write_certificate`
         return format_time(at.astimezone(zone), language, region=conventions.region, edge=edge)
 
     gettext = translations(language, conventions).gettext
-    times = certificate_times(publication, show_time)
-    about_codes = describe_code_count(code_count, gettext)
-    words = certificate(publication, organisation, times, gettext, about_codes)
-    named_votes = describe_roll_call(roll_call, publication, gettext)
-    return replace(words, named_votes=named_votes)
+    phrasing = phrasing_for(results, gettext, show_time)
+    report = report_on(vote, results, phrasing, facts)
+    if isinstance(results[0], Publication):
+        report = report.with_named_votes(describe_roll_call(roll_call, results[0], gettext))
+    return certify(vote, report, organisation, phrasing)
 
 
 def write_ballots(

@@ -26,7 +26,7 @@ def add_remark(office, text):
 
 
 def mail_occasion(office):
-    return find_subject(office.client, "boat", Kind.RESULTS, "en").occasion(Kind.RESULTS)
+    return find_subject(office.client, "boat", Kind.RESULTS).occasion(Kind.RESULTS)
 
 
 @pytest.mark.cluster

@@ -5,7 +5,9 @@
   outcome afterwards. Both build on `sentences.py`.
 - `corrections.py` describes what officers have changed.
 - `headline.py` has the outcome as pages show it, and `pictures.py` chooses the charts below it.
-- `sections.py` and `certificate.py` collect the words, charts and tables for the templates.
+- `sections.py` collects the words, charts and tables of each question.
+- `report.py` gives a whole result its shape, over the `parts.py` of a vote. `conduct.py` words how
+  the vote was run, and `certificate.py` adds the lines to sign.
 - `export.py` writes HTML, and `data_export.py` JSON and CSV.
 
 A parameter `words` is a `sentences.CountWording`: one question with its result, and the means to

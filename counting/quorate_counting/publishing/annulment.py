@@ -32,10 +32,15 @@ class AnnulledPart(NamedTuple):
 
     def describe(self, gettext: Translate, name: Translate = isolated) -> str:
         """Return what stands in the place of its result. `name` formats people's own texts."""
+        return f"{gettext('Annulled.')} {self.describe_reason(gettext, name)}".strip()
+
+    def describe_reason(self, gettext: Translate, name: Translate = isolated) -> str:
+        """Return the sentence with the officer's reason; "" if that is no longer known."""
         if not self.reason:
-            return gettext("Annulled.")
-        reason = gettext("An election officer gave this reason: %(reason)s")
-        return f"{gettext('Annulled.')} {reason % {'reason': name(self.reason)}}"
+            return ""
+        return gettext("An election officer gave this reason: %(reason)s") % {
+            "reason": name(self.reason)
+        }
 
     def describe_count(
         self, gettext: Translate, format_time: Callable[[int], str], name: Translate = isolated

@@ -9,7 +9,7 @@ from enum import Enum, StrEnum, auto
 from typing import NamedTuple
 
 from quorate_counting.display import isolated
-from quorate_counting.publishing.sentences import Translate, untranslated
+from quorate_counting.publishing.sentences import Translate
 
 
 class Way(StrEnum):
@@ -62,20 +62,11 @@ class CodeCount:
 NO_DESK = CodeCount(total=NoCount.NO_DESK)
 
 
-def describe_code_count(count: CodeCount, gettext: Translate = untranslated) -> list[str]:
-    """Return the number, a sentence for each recipient, and who could know all codes."""
-    return [
-        describe_total(count, gettext),
-        *(describe_recipient(recipient, gettext) for recipient in count.recipients),
-        describe_holders(count, gettext),
-    ]
-
-
 def describe_total(count: CodeCount, gettext: Translate) -> str:
     """Return the number of codes, or why there is none."""
     if isinstance(count.total, int):
-        singular = gettext("This desk showed or redirected 1 code.")
-        plural = gettext("This desk showed or redirected {} codes.")
+        singular = gettext("The officers' desk showed or redirected 1 code.")
+        plural = gettext("The officers' desk showed or redirected {} codes.")
         return (singular if count.total == 1 else plural).format(count.total)
     reasons = {
         NoCount.NO_DESK: gettext(
@@ -87,16 +78,16 @@ def describe_total(count: CodeCount, gettext: Translate) -> str:
             "redirected."
         ),
         NoCount.LASTING_CODES: gettext(
-            "This desk cannot count the codes that it showed or redirected, because they last "
-            "for more than one vote."
+            "The officers' desk cannot count the codes that it showed or redirected, because they "
+            "last for more than one vote."
         ),
         NoCount.NOT_KEPT: gettext(
-            "This desk cannot count the codes that it showed or redirected, because it kept no "
-            "count when the vote was announced."
+            "The officers' desk cannot count the codes that it showed or redirected, because it "
+            "kept no count when the vote was announced."
         ),
         NoCount.RESTORED: gettext(
-            "This desk cannot count the codes that it showed or redirected, because a restore "
-            "from a backup may have cut its count short."
+            "The officers' desk cannot count the codes that it showed or redirected, because a "
+            "restore from a backup may have cut its count short."
         ),
     }
     return reasons[count.total]
@@ -120,6 +111,11 @@ def describe_recipient(recipient: Recipient, gettext: Translate) -> str:
 
 def describe_holders(count: CodeCount, gettext: Translate) -> str:
     """Return who could know every code without being counted. Somebody always could."""
+    if count.total is NoCount.OWN_COMPUTER:
+        return gettext(
+            "That officer, and anybody who holds the mailbox that sends the invitations, could "
+            "know all codes."
+        )
     if count.is_hosted:
         return gettext(
             "Anybody who holds the server, the office key or the mailbox that sends the "

@@ -66,7 +66,7 @@ def describe_remarks(
     """
     sentences = list[str]()
     for remark in publication.corrections.remarks:
-        signature = (format_time or _format_utc)(remark.at_us)
+        signature = (format_time or format_utc)(remark.at_us)
         if remark.officer:
             signature = f"{name(remark.officer)}, {signature}"
         sentence = gettext("Remark by an election officer after the result ({signature}): “{text}”")
@@ -77,7 +77,8 @@ def describe_remarks(
     return sentences
 
 
-def _format_utc(time_us: int) -> str:
+def format_utc(time_us: int) -> str:
+    """Format a time for a document that has no time zone."""
     time = datetime.fromtimestamp(0, UTC) + timedelta(microseconds=time_us)
     return f"{time:%Y-%m-%d %H:%M} UTC"
 

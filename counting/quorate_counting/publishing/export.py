@@ -3,20 +3,16 @@
 The page needs no scripts or network, and its template escapes everything.
 """
 
-from collections.abc import Mapping
 from functools import cache
 from gettext import NullTranslations
-from types import MappingProxyType
 
 import jinja2
 
-from quorate_counting.publishing.annulment import AnnulledPart
 from quorate_counting.publishing.certificate import Certificate
-from quorate_counting.publishing.corrections import describe_remarks
 from quorate_counting.publishing.data_export import write_csv, write_json
 from quorate_counting.publishing.markup import FILTERS
-from quorate_counting.publishing.publication import Publication
-from quorate_counting.publishing.sections import sections
+from quorate_counting.publishing.parts import PartResult, Phrasing, label_parts
+from quorate_counting.publishing.report import report
 
 __all__ = [
     "TEMPLATES",
@@ -31,27 +27,12 @@ TEMPLATES = jinja2.PackageLoader("quorate_counting.publishing")
 """The macros and styles of results, which the voting site shares."""
 
 
-def write_page(
-    *publications: Publication,
-    set_title: str = "",
-    annulled: Mapping[str, str] = MappingProxyType({}),
-) -> bytes:
-    """Return the page of one result in UTF-8, or with `set_title` that of a set's parts.
-
-    `annulled` has the reason for each annulled part, by its title.
-    """
-    gettext = NullTranslations().gettext  # English, with people's numbers
-    results = [(part, sections(part, gettext), describe_remarks(part)) for part in publications]
-    return _render(
-        it={"title": set_title or publications[0].title},
-        is_set=bool(set_title),
-        results=results,
-        annulled=[
-            (title, AnnulledPart(title, why).describe(gettext)) for title, why in annulled.items()
-        ],
-        certificate=None,
-        language="en",
-    )
+def write_page(*results: PartResult, set_title: str = "") -> bytes:
+    """Return the page of one result in UTF-8, or with `set_title` that of a set's parts."""
+    phrasing = Phrasing(NullTranslations().gettext)  # English, with people's numbers
+    parts = label_parts(results, set_title, phrasing.name)
+    shown = report(set_title or results[0].title, parts, phrasing)
+    return _render(it=shown, certificate=None, language="en")
 
 
 def write_certificate_page(certificate: Certificate, language: str = "en") -> bytes:

@@ -1,6 +1,6 @@
 """The outcome as pages show it in large type: one word, and the winners' names.
 
-`verdict.py` has the same outcome as a sentence, for mail, the minutes and the terminal.
+`verdict.py` has the same outcome as a sentence with its figures, for the terminal and for lists.
 """
 
 from collections.abc import Sequence
@@ -8,7 +8,8 @@ from dataclasses import dataclass, replace
 from typing import Literal
 
 from quorate_counting.answer_words import misplaced
-from quorate_counting.publishing.sentences import CountWording, capitalized
+from quorate_counting.publishing.sentences import CountWording, Translate, capitalized, join_names
+from quorate_counting.publishing.verdict import grounds
 
 Sign = Literal["check", "cross", "equals", "arrow", "dash", "warning"]
 
@@ -22,7 +23,7 @@ class Headline:
         sign: the symbol beside it. "warning" means that the votes decide nothing, or that the
             outcome may be wrong.
         names: the winners. A party list has its seats.
-        notes: short sentences that complete the outcome, such as that on a vacant seat.
+        notes: sentences that complete the outcome: open seats, the rule, and what happens next.
     """
 
     word: str
@@ -30,27 +31,31 @@ class Headline:
     names: Sequence[str] = ()
     notes: Sequence[str] = ()
 
+    def as_text(self, gettext: Translate) -> str:
+        """Return the word and the names in one line."""
+        if not self.names:
+            return self.word
+        return f"{self.word}{gettext(':')} {join_names(self.names, gettext)}"
+
 
 def headline(words: CountWording) -> Headline:
     """Return the headline of a count."""
     question = words.question
     gettext = words.gettext
     if words.result.decision == "no-quorum":
-        return Headline(gettext("No quorum"), "warning", notes=[gettext("Nothing is decided.")])
+        notes = [gettext("Nothing is decided."), *grounds(words)]
+        notes.append(gettext("To reach a decision, the vote must be repeated."))
+        return Headline(gettext("No quorum"), "warning", notes=notes)
     if words.result.decision == "undecided":
-        return Headline(gettext("No decision"), "warning", notes=[_explain_undecided(words)])
+        notes = [_explain_undecided(words), *grounds(words)]
+        return Headline(gettext("No decision"), "warning", notes=notes)
 
     if question.counting_method.is_motion or question.default_option:
         outcome = _announce_decision(words)
     else:
         outcome = _announce_winners(words)
-    notes = [*outcome.notes, *words.remarks()]
-    if misplaced(question):
-        warning = gettext(
-            "Warning: the answers were in the wrong order, so this result may be wrong."
-        )
-        return replace(outcome, sign="warning", notes=[warning, *notes])
-    return replace(outcome, notes=notes)
+    sign = "warning" if misplaced(question) else outcome.sign
+    return replace(outcome, sign=sign, notes=[*outcome.notes, *words.remarks(), *grounds(words)])
 
 
 def _explain_undecided(words: CountWording) -> str:

@@ -85,6 +85,7 @@ class PaperCount:
         return self.marks - self.ballots
 
 
+Finality = Literal["", "provisional", "final"]
 RoundStage = Literal["announced", "open", "over", "provisional", "annulled"]
 
 
@@ -118,6 +119,7 @@ class Publication:
             stops. This holds for every election that officers announce.
         about_sealed: sentences on a sealed (secret) election: its fingerprint, who held its keys,
             and then any irregularities and whether it is final. Empty for any other election.
+        finality: what the last of those sentences says; "" if none says whether it is final.
         electorate: everybody who was entitled at any time while voting was open, if known.
         voted_weight: the sum of the weights of those who voted, if known.
         opened_us: when voting opened, in microseconds since 1970 UTC; 0 if unknown.
@@ -142,6 +144,7 @@ class Publication:
     content: bytes = b""
     committed: bool = False
     about_sealed: tuple[str, ...] = ()
+    finality: Finality = ""
     electorate: Headcount | None = None
     voted_weight: int | None = None
     opened_us: int = 0
@@ -259,6 +262,11 @@ class Publication:
         return tuple(
             question for question, result in self.counted if result.decision == "undecided"
         )
+
+    @property
+    def irregularities(self) -> tuple[str, ...]:
+        """The sentences of `about_sealed` on ballots that did not count."""
+        return self.about_sealed[2:-1] if self.finality else self.about_sealed[2:]
 
     @property
     def has_had_runoff(self) -> bool:

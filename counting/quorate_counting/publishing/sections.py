@@ -1,7 +1,7 @@
 """The data that the templates show: the turnout, and a section for each question.
 
-The voting site, the desk, the exported page and the certificate all draw these with the macros of
-`templates/result_macros.html`, which hold no words of their own.
+`report.py` arranges them for a whole result. The macros of `templates/result_macros.html` draw
+them, and hold no words of their own.
 """
 
 from collections import Counter
@@ -10,13 +10,10 @@ from dataclasses import dataclass, replace
 from typing import NamedTuple
 
 from quorate_counting.answer_words import misplaced
+from quorate_counting.decision import runoff_candidates
 from quorate_counting.display import isolated
 from quorate_counting.publishing.charts import Chart, round_charts, totals_chart
-from quorate_counting.publishing.corrections import (
-    describe_corrections,
-    describe_dispute,
-    swayed_by_disputes,
-)
+from quorate_counting.publishing.corrections import describe_dispute, swayed_by_disputes
 from quorate_counting.publishing.figures import describe_figures
 from quorate_counting.publishing.headline import Headline, headline
 from quorate_counting.publishing.other_rounds import RoundNote, describe_rounds
@@ -32,11 +29,13 @@ from quorate_counting.publishing.sentences import (
     untranslated,
 )
 from quorate_counting.publishing.tables import Table, build_wide_tables
+from quorate_counting.publishing.totals import list_totals
 from quorate_counting.publishing.turnout import describe_turnout
 from quorate_counting.publishing.verdict import (
     Verdict,
     caveats,
     describe_tied_winners,
+    grounds,
     quorum_reasons,
     verdict,
     warnings,
@@ -50,39 +49,38 @@ class Section:
     """One question's result, in words and charts.
 
     Attributes:
+        rule: the rule that decided, for a list that has only the verdict's headline.
         tone: "decided", "rejected" or "open". It only colours what the verdict says.
-        turnout: the election's turnout.
+        turnout: the election's turnout, and whether it was a show of hands or a roll call.
         method: the counting method and the seats.
         ballots: the valid, blank and void votes.
         chart: the totals.
         rounds: a chart for each round, if there are several.
         tables: the grades or the pairwise comparisons, if the method has them.
-        final_ties: the ties that decided a seat, or stand, and those among the winners.
         other_ties: the ties on the way.
         rules: the rules as the ballot stated them.
         labels: the headings, by key.
         description: the ballot's text below the question, which may be a motion's wording.
-        dispute: whether disputed ballots could have changed the outcome, if there are any.
-        corrections: the election's corrections.
         figures: the totals in one line.
+        totals: the figures of the pictures, as lines of text.
         heads: the chart by heads (one vote for each voter), if a motion needs two majorities.
         quorum: those of the verdict's reasons that are about the quorum.
         set_aside: the blank, void and withheld votes, as far as there are any.
-        caveats: the paragraphs that the result's page shows beside the outcome. With only one
-            question, everything is there.
+        caveats: the paragraphs that stand beside the pictures.
         details: the other paragraphs on its verdict and its ties.
         common: the caveats and details that every question has, if there are several questions.
             The page shows them only once.
-        headline: the outcome in large type.
-        warnings: the caveats that stand between the outcome and its pictures.
+        headline: the outcome in large type, with its rule and what happens next.
+        warnings: the paragraphs on why the outcome may be wrong. They stand before it.
         pictures: the charts that show why the outcome is what it is.
-        has_grave_corrections: a restore or a dispute is among the corrections.
         may_be_brief: the ranked bars of all questions are plain, so all may take the brief form.
         other_rounds: the notes on the election's run-offs, and on the round before it.
     """
 
     text: str
     verdict: Verdict
+    headline: Headline
+    rule: str
     tone: str
     turnout: Sequence[str]
     method: str
@@ -90,30 +88,26 @@ class Section:
     chart: Chart
     rounds: Sequence[Chart]
     tables: Sequence[Table]
-    final_ties: Sequence[str]
     other_ties: Sequence[str]
     rules: Sequence[str]
     labels: dict[str, str]
     description: str = ""
-    dispute: str = ""
-    corrections: Sequence[str] = ()
     figures: str = ""
+    totals: Sequence[str] = ()
     heads: Chart | None = None
     quorum: Sequence[str] = ()
     set_aside: Sequence[str] = ()
     caveats: Sequence[str] = ()
     details: Sequence[str] = ()
     common: Sequence[str] = ()
-    headline: Headline | None = None
     warnings: Sequence[str] = ()
     pictures: Sequence[Chart] = ()
-    has_grave_corrections: bool = False
     may_be_brief: bool = True
     other_rounds: Sequence[RoundNote] = ()
 
 
 class _Paragraphs(NamedTuple):
-    """The values of `Section.warnings`, `Section.caveats` and `Section.details`."""
+    """The values of a `Section`. Each sentence of its verdict is in one, or in its headline."""
 
     warnings: list[str]
     caveats: list[str]
@@ -128,7 +122,7 @@ def sections(
     all_sections = list[Section]()
     for question, result in publication.counted:
         words = wording(publication, question, result, gettext, name)
-        all_sections.append(_build_section(publication, words, name, is_swayed=question in swayed))
+        all_sections.append(_build_section(publication, words, is_swayed=question in swayed))
     # Find the paragraphs that all sections share, such as that on a quorum of the whole election.
     paragraph_counts = Counter[str]()
     for section in all_sections:
@@ -159,9 +153,7 @@ def _with_one_style(all_sections: Sequence[Section]) -> Sequence[Section]:
     return styled
 
 
-def _build_section(
-    publication: Publication, words: CountWording, name: Translate, *, is_swayed: bool
-) -> Section:
+def _build_section(publication: Publication, words: CountWording, *, is_swayed: bool) -> Section:
     """Return one question's section. `sections` fills in `common`.
 
     `is_swayed` says that disputed ballots may have changed its outcome.
@@ -169,19 +161,11 @@ def _build_section(
     question = words.question
     result = words.result
     gettext = words.gettext
-    corrections = publication.corrections
     section_verdict = verdict(words)
-    final_ties = [tie for tie in result.ties if _is_final(tie)]
-    dispute = describe_dispute(publication, question, result, gettext)
-    is_only_question = len(publication.results) == 1
-    paragraphs = _arrange_paragraphs(words, section_verdict, is_only_question=is_only_question)
-    tied_winners = describe_tied_winners(words)
-    if tied_winners:
-        paragraphs.caveats.insert(len(paragraphs.warnings), " ".join(tied_winners))
-    if dispute:
-        paragraphs.caveats.append(dispute)
-    if is_swayed:
-        paragraphs.warnings.append(dispute)
+    outcome = _complete_headline(publication, words)
+    paragraphs = _arrange_paragraphs(words, section_verdict, outcome)
+    if dispute := describe_dispute(publication, question, result, gettext):
+        (paragraphs.warnings if is_swayed else paragraphs.caveats).append(dispute)
 
     method_title = capitalized(method(question, gettext))
     if not (question.counting_method.is_motion or question.default_option):
@@ -200,16 +184,14 @@ def _build_section(
         text=question.text,
         description=question.description,
         verdict=section_verdict,
-        headline=headline(words),
+        headline=outcome,
+        rule=" ".join(grounds(words)),
         warnings=paragraphs.warnings,
         pictures=pictures(words),
-        has_grave_corrections=bool(corrections.restored_to_us or corrections.disputed.voters),
         caveats=paragraphs.caveats,
         details=paragraphs.details,
-        dispute=dispute,
-        corrections=describe_corrections(publication, gettext, name=name),
         tone=_choose_tone(question, result),
-        turnout=_describe_turnout(publication, words),
+        turnout=describe_turnout(replace(publication, paper=None, all_voted=False), gettext),
         method=method_title,
         ballots=ballots,
         chart=chart,
@@ -217,21 +199,19 @@ def _build_section(
         quorum=list(quorum_reasons(words)),
         set_aside=words.set_aside(),
         figures=describe_figures(words),
+        totals=list_totals(words),
         rounds=round_charts(words) if len(result.rounds) > 1 else (),
         tables=build_wide_tables(words),
-        final_ties=[*map(words.tie, final_ties), *tied_winners],
-        other_ties=[words.tie(tie) for tie in result.ties if tie not in final_ties],
+        other_ties=[words.tie(tie) for tie in result.ties if not _is_final(tie)],
         rules=_list_rules(words),
         labels={
             "choice": gettext("Choice"),
             "colon": gettext(":"),
-            "corrections": gettext("Changes after the announcement"),
             "count": gettext("The votes in detail"),
             "gained": gettext("Votes gained"),
             "lost": gettext("Votes passed on"),
             "others": gettext("The other choices"),
             "rounds": gettext("How the count went"),
-            "rules": gettext("The rules of this question"),
         },
     )
 
@@ -247,11 +227,18 @@ def _list_rules(words: CountWording) -> list[str]:
     return describe_vote_limits(words.question, words.gettext) + rules
 
 
-def _describe_turnout(publication: Publication, words: CountWording) -> list[str]:
-    """Return the turnout. It mentions paper only if somebody was marked for it."""
-    if publication.paper and not publication.paper.marks:
-        publication = replace(publication, paper=None)
-    return describe_turnout(publication, words.gettext, with_missing=not words.result.papers)
+def _complete_headline(publication: Publication, words: CountWording) -> Headline:
+    """Return the headline with the ties that stand, and the run-off that can break them."""
+    outcome = headline(words)
+    result = words.result
+    notes = [*outcome.notes]
+    notes += [words.tie(tie) for tie in result.ties if not tie.chosen]
+    finalists = runoff_candidates(words.question, result)
+    is_announced = any(runoff.stage != "annulled" for runoff in publication.later_rounds)
+    if finalists and not result.runoff and not is_announced:
+        sentence = words.gettext("Next, the officers can hold a run-off between {}.")
+        notes.append(sentence.format(words.join(finalists)))
+    return replace(outcome, notes=notes)
 
 
 def _is_final(tie: Tie) -> bool:
@@ -260,11 +247,10 @@ def _is_final(tie: Tie) -> bool:
 
 
 def _arrange_paragraphs(
-    words: CountWording, section_verdict: Verdict, *, is_only_question: bool
+    words: CountWording, section_verdict: Verdict, outcome: Headline
 ) -> _Paragraphs:
-    """Sort the sentences of a verdict and its ties by how near to the outcome they belong."""
+    """Sort the sentences that the headline lacks by how near to it they belong."""
     final_ties = [tie for tie in words.result.ties if _is_final(tie)]
-    standing_ties = [words.tie(tie) for tie in final_ties if not tie.chosen]
     sentences = [*section_verdict.explanation, *section_verdict.reasons]
     sentences += [words.tie(tie) for tie in final_ties if not words.is_in_outcome(tie)]
 
@@ -274,24 +260,26 @@ def _arrange_paragraphs(
         sentences[:] = [sentence for sentence in sentences if sentence not in topic]
         return [" ".join(taken)] if taken else []
 
+    take(outcome.notes)
     # The quorum has a paragraph of its own, which all questions may have in common.
     about_quorum = take(list(quorum_reasons(words)))
-    urgent = take([*warnings(words), *standing_ties])
-    if words.result.decision == "no-quorum":
-        urgent = about_quorum + urgent
-        about_quorum = []
-
-    if is_only_question:
-        return _Paragraphs(urgent, [*urgent, *take(sentences), *about_quorum], [])
+    urgent = take(warnings(words))
+    if urgent and misplaced(words.question):
+        warning = words.gettext(
+            "Warning: the answers were in the wrong order, so this result may be wrong."
+        )
+        urgent = [f"{warning} {urgent[0]}"]
     notable = list[str]()
+    if tied_winners := describe_tied_winners(words):
+        notable.append(" ".join(tied_winners))
     for topic in caveats(words):
         notable += take(topic)
-    return _Paragraphs(urgent, [*urgent, *notable], [*take(sentences), *about_quorum])
+    return _Paragraphs(urgent, notable, [*take(sentences), *about_quorum])
 
 
 def _choose_tone(question: Question, result: Result) -> str:
     if misplaced(question):
-        return "open"  # the headline warns, so it must not look settled
+        return "open"  # it has a warning, so it must not look settled
     if result.decision == "rejected":
         return "rejected"
     is_decided = result.decision == "adopted" or len(result.elected) == question.seats

@@ -1,18 +1,15 @@
 """The wording of an election's turnout, and of how its votes were given."""
 
 from collections.abc import Iterator
-from dataclasses import replace
 
 from quorate_counting.publishing.percentages import percentage
 from quorate_counting.publishing.publication import PaperCount, Publication
 from quorate_counting.publishing.sentences import Translate, format_weight, untranslated
 
 
-def describe_turnout(
-    publication: Publication, gettext: Translate = untranslated, *, with_missing: bool = True
-) -> list[str]:
+def describe_turnout(publication: Publication, gettext: Translate = untranslated) -> list[str]:
     """Return the turnout by heads, by weight if a rule uses weights, and `describe_counting`."""
-    counting = describe_counting(publication, gettext, with_missing=with_missing)
+    counting = describe_counting(publication, gettext)
     return [*_describe_participation(publication, gettext), *counting]
 
 
@@ -49,13 +46,10 @@ def _describe_participation(publication: Publication, gettext: Translate) -> Ite
         yield fill_in(sentence, weight, electorate.weight, definition.weight_unit)
 
 
-def describe_counting(
-    publication: Publication, gettext: Translate = untranslated, *, with_missing: bool = True
-) -> list[str]:
+def describe_counting(publication: Publication, gettext: Translate = untranslated) -> list[str]:
     """Return the sentences on a show of hands, a roll call, paper and the close; often none.
 
-    A voter is "marked" when it is recorded that they vote on paper. Turn `with_missing` off beside
-    a verdict that already states the marks without a paper.
+    A voter is "marked" when it is recorded that they vote on paper.
     """
     if publication.definition.by_hands:
         return [gettext("The vote was taken by show of hands.")]
@@ -64,8 +58,6 @@ def describe_counting(
     sentences: list[str] = []
     # A meeting's vote mentions paper only if somebody was marked for it.
     if paper and (paper.marks or not is_meeting_vote):
-        if not with_missing:
-            paper = replace(paper, marks=paper.ballots, uncounted=0)
         sentences += describe_paper(paper, gettext)
     if publication.definition.roll_call:
         if is_meeting_vote or not publication.definition.codes:

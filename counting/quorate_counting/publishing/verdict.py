@@ -2,8 +2,9 @@
 
     Adopted: 30 yes, 15 no. Two thirds of yes and no votes were needed, that is 30.
 
-Every form of a result begins with these sentences. They are derived from the result's fields, never
-from a method's name.
+The terminal and the files for programs have these sentences whole. `sections.py` shares them out
+between the parts of a report. They are derived from the result's fields, never from a method's
+name.
 
 The functions take `words`, a `CountWording`, which holds the question and its result and formats
 names and figures. Most of them yield the sentences on one topic, or none if it does not apply.
@@ -67,14 +68,9 @@ def verdict(words: CountWording) -> Verdict:
         headline += " " + words.gettext(
             "Warning: the answers were in the wrong order, so this result may be wrong."
         )
-    describe_majorities = _describe_both_majorities if result.heads else _describe_majority
     reasons = [
         *_describe_misplaced_answers(words),
-        *_describe_weighting(words),
-        *describe_majorities(words),
-        *_describe_motion_tie(words),
-        *_describe_default_option(words),
-        *_describe_vacancies(words),
+        *grounds(words),
         *_describe_list_threshold(words),
         *_describe_withdrawals(words),
         *_describe_doubts(words),
@@ -92,20 +88,12 @@ def brief_verdict(words: CountWording) -> str:
 
 
 def announcement(words: CountWording) -> str:
-    """Return the verdict for an email: the headline, and what a reader must know beside it."""
+    """Return the outcome in one line, with its rule and what else a reader must know beside it."""
     standing_ties = [words.tie(tie) for tie in words.result.ties if not tie.chosen]
-    sentences = [
-        verdict(words).headline,
-        *_describe_misplaced_answers(words),
-        *_describe_weighting(words),
-        *_describe_missed_majorities(words),
-        *_describe_missed_share_of_all(words),
-        *standing_ties,
-        *describe_tied_winners(words),
-        *_describe_withdrawals(words),
-        *_describe_doubts(words),
-    ]
-    return " ".join(sentences)
+    sentences = [verdict(words).headline, *warnings(words), *grounds(words), *standing_ties]
+    sentences += describe_tied_winners(words)
+    sentences += [*_describe_withdrawals(words), *_describe_doubts(words)]
+    return " ".join(dict.fromkeys(sentences))
 
 
 def find_tied_winners(question: Question, result: Result) -> list[tuple[int, ...]]:
@@ -126,51 +114,36 @@ def describe_tied_winners(words: CountWording) -> list[str]:
     return sentences
 
 
+def grounds(words: CountWording) -> list[str]:
+    """Return the reasons that stand with the outcome: the rule that decided, or why none did."""
+    if words.result.decision == "no-quorum":
+        return list(quorum_reasons(words))
+    if words.result.decision == "undecided":
+        return list(_describe_doubts(words))
+    describe_majorities = _describe_both_majorities if words.result.heads else _describe_majority
+    return [
+        *_describe_weighting(words),
+        *describe_majorities(words),
+        *_describe_motion_tie(words),
+        *_describe_default_option(words),
+        *_describe_vacancies(words),
+    ]
+
+
 def caveats(words: CountWording) -> list[list[str]]:
-    """Return the reasons that a reader of the headline must not miss, grouped by topic.
-
-    A topic that does not apply is an empty list.
-    """
-    decision = words.result.decision
-    topics = [
-        quorum_reasons(words) if decision == "no-quorum" else (),
-        _describe_misplaced_answers(words),
-        _describe_weighting(words),
-    ]
-    # A headline such as "Rejected: 30 yes, 20 no" needs the rule that explains it.
-    if decision not in {"adopted", "elected"}:
-        if words.question.majority:
-            topics.append(_describe_majority(words))
-        topics.append(_describe_vacancies(words))
-    topics += [
-        _describe_missed_majorities(words),
-        _describe_motion_tie(words),
-        _describe_doubts(words),
-        _describe_withdrawals(words),
-    ]
-
-    # Keep only what the verdict says too. It leaves most topics out if nothing is decided.
-    reasons = verdict(words).reasons
-    return [[sentence for sentence in topic if sentence in reasons] for topic in topics]
+    """Return the reasons that a reader of the figures must not miss, grouped by topic."""
+    return [list(_describe_doubts(words)), list(_describe_withdrawals(words))]
 
 
 def warnings(words: CountWording) -> list[str]:
-    """Return the reasons without which the outcome and its picture would be misread.
-
-    A missed quorum is such a reason too; see `quorum_reasons`.
-    """
+    """Return the reasons why a decided outcome may be wrong. They stand before it."""
     result = words.result
-    sentences = [*_describe_misplaced_answers(words), *_describe_missed_majorities(words)]
-    if result.decision == "tied":
-        sentences += _describe_motion_tie(words)
-    papers_may_matter = result.papers and result.papers.could_change is not False
-    if result.decision == "undecided":
-        sentences += _describe_doubts(words)
-    elif papers_may_matter:
+    if result.decision in {"no-quorum", "undecided"}:
+        return []
+    sentences = list(_describe_misplaced_answers(words))
+    if result.papers and result.papers.could_change is not False:
         sentences += _describe_absent_ballots(words)
-    sentences += warn_of_review(words)
-    reasons = verdict(words).reasons
-    return [sentence for sentence in sentences if sentence in reasons]
+    return [*sentences, *warn_of_review(words)]
 
 
 def outcome_json(
@@ -314,14 +287,6 @@ def _describe_missed_majorities(words: CountWording) -> Iterator[str]:
         yield gettext("The majority by shares was missed.")
     else:
         yield gettext("The majority by weight was missed.")
-
-
-def _describe_missed_share_of_all(words: CountWording) -> Iterator[str]:
-    """Yield what a rejected motion needed, if silence counts against it: "3 yes, 0 no" can fail."""
-    majority = words.question.majority
-    is_of_all = majority is not None and majority.of == "entitled"
-    if is_of_all and words.result.decision == "rejected" and not words.result.heads:
-        yield from _describe_majority(words)
 
 
 def _describe_majority(words: CountWording) -> Iterator[str]:

@@ -15,10 +15,10 @@ from zoneinfo import ZoneInfo
 from quorate_client import Client, ElectionDetails, ElectionState, GetResultsOutcome
 from quorate_client.validation import from_microseconds
 from quorate_counting.display import isolated
-from quorate_counting.publishing.certificate import NamedVotes
 from quorate_counting.publishing.corrections import describe_corrections, describe_remarks
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.question_wording import wording
+from quorate_counting.publishing.report import NamedVotes
 from quorate_counting.publishing.rule_wording import describe_majority_share
 from quorate_counting.publishing.sentences import Translate, capitalized, method
 from quorate_counting.publishing.verdict import announcement

@@ -41,7 +41,9 @@ class AgendaItem(NamedTuple):
         if not self.publication:
             return []
         question_sections = sections(self.publication, gettext, one_line)
-        return [section.verdict.headline for section in question_sections]
+        return [
+            f"{section.verdict.headline} {section.rule}".strip() for section in question_sections
+        ]
 
 
 def one_line(text: str) -> str:

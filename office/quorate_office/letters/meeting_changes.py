@@ -29,17 +29,26 @@ _NOTHING = "\N{EN DASH}"
 
 
 class Passage(NamedTuple):
-    """A heading and its lines, in a mail or a letter. Only a mail shows the link."""
+    """A heading and its lines, in a mail or a letter. Only a mail shows the link.
+
+    Attributes:
+        lines: each may be a block of several.
+        lead: stands in large type between the heading and the lines.
+    """
 
     heading: str
     lines: Sequence[str]
     link: str = ""
     link_label: str = ""
+    lead: str = ""
+    small_print: str = ""
 
     @property
     def text(self) -> str:
-        """The heading and the lines as plain text."""
-        return "\n".join([self.heading, *self.lines])
+        """The passage as plain text, without its link."""
+        has_blocks = any("\n" in line for line in self.lines)
+        lines = ("\n\n" if has_blocks else "\n").join(self.lines)
+        return "\n".join(filter(None, (self.heading, self.lead, lines, self.small_print)))
 
 
 class _Fact(NamedTuple):

@@ -7,7 +7,7 @@ from quorate_office.letters.agenda import AgendaItem
 from quorate_office.letters.editions import Edition
 from quorate_office.letters.mailing import Mailing
 from quorate_office.letters.meeting_changes import Passage, describe_changes
-from quorate_office.letters.outcomes import ItemResult, describe_results
+from quorate_office.letters.meeting_results import MeetingResults, describe_results
 from quorate_office.letters.proxy_form import wording_digest
 from quorate_office.letters.wording import Wording
 
@@ -27,7 +27,7 @@ class News:
     edition: Edition
     outdated: Mapping[str, Edition | None] = field(default_factory=dict[str, Edition | None])
     lapsed: Mapping[str, Collection[str]] = field(default_factory=dict[str, Collection[str]])
-    results: Sequence[ItemResult] = ()
+    results: MeetingResults = field(default_factory=MeetingResults)
 
     def newly_lapsed(self, login: str) -> list[AgendaItem]:
         """Return a member's lapsed items, except those whose present wording they were sent."""

@@ -18,11 +18,11 @@ from quorate_client import (
     ElectionState,
     GetResultsOutcome,
     LocalError,
-    SealedElection,
 )
 from quorate_client.errors import local_error
 from quorate_counting.definition import LASTING_CODES, Definition
 from quorate_counting.display import visible
+from quorate_counting.publishing.desk_facts import NO_FACTS
 from quorate_counting.publishing.markdown import to_text
 from quorate_counting.publishing.publication import Publication
 from quorate_office.election_toml import read_election_file
@@ -34,11 +34,12 @@ from quorate_office.mail.annulment_mail import find_annulled, require_invited
 from quorate_office.mail.meeting_mail import MeetingMail, find_meeting_mail
 from quorate_office.mail.participation import Participation, marked_for_paper, meeting_participation
 from quorate_office.mail.queue import Kind
-from quorate_office.mail.set_results import PartResult, removed_parts, with_part_voters
+from quorate_office.mail.results import MailedPart, MailedResult, with_part_voters
 from quorate_office.publishing import fetch_publication
 from quorate_office.refusal import require_no_paper_awaited, require_reviewed
+from quorate_office.results.desk_facts import read_desk_facts
 from quorate_office.results.named_votes import find_roll_call
-from quorate_office.results.roll_call import RollCall
+from quorate_office.results.parts import list_parts
 from quorate_office.results.rounds import with_rounds
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.credentials import CodeList
@@ -60,20 +61,17 @@ class Audience:
         letters: the voters, with or without an address.
         skipped: the login ids of voters whom the code list cannot serve, by reason.
         voted: how many get no reminder because they have voted. None if officers may not know.
-        publication: the result, for that kind of mail.
+        result: that of an election or a set, for that kind of mail.
         is_verified: false if somebody must compare a sealed election's fingerprint.
         only: the login ids that were looked at. None is everybody.
         on_paper: the login ids that are no longer asked to vote, because they are marked for paper.
-        sealed: the secret ballot that `publication` is about.
         changes: what a correction reports, as `digest_ballot_changes` names it. For a result, its
             casting votes.
         invited: the login ids that an election's cancellation is limited to.
         meeting: what a mail about a meeting says, and to whom it is limited.
         participation: who has voted, for a result. Until `with_participation`, it names nobody.
-        roll_call: who voted how, for the result of a roll call.
         wording: the paragraphs of a board's decision, which each mail with its link has in full.
         decision: the election, if it is a board's decision and the mail has its link.
-        part_results: the results of a set, which has no `publication`.
         ballots_left: for a set's reminder, the titles of what those who have begun have left.
     """
 
@@ -82,26 +80,22 @@ class Audience:
     letters: Sequence[Letter]
     skipped: Mapping[str, Sequence[str]]
     voted: int | None = None
-    publication: Publication | None = None
+    result: MailedResult | None = None
     is_verified: bool = True
     only: Collection[str] | None = None
     on_paper: frozenset[str] = frozenset()
-    sealed: SealedElection | None = None
     changes: str = ""
     invited: frozenset[str] | None = None
     meeting: MeetingMail | None = None
     participation: Participation | None = None
-    roll_call: RollCall | None = None
     wording: Sequence[str] = ()
     decision: Election | None = None
-    part_results: Sequence[PartResult] = ()
     ballots_left: Mapping[str, Sequence[str]] = field(default_factory=dict[str, Sequence[str]])
 
     @property
     def publications(self) -> list[Publication]:
         """The results that the mail reports: none, an election's, or those of a set's parts."""
-        results = (self.publication, *(part.publication for part in self.part_results))
-        return [publication for publication in results if publication is not None]
+        return self.result.publications if self.result else []
 
     @property
     def readers(self) -> frozenset[str] | None:
@@ -139,9 +133,7 @@ def digest_ballot_changes(election: Vote) -> str:
     return sha256(json.dumps([notices, withdrawn]).encode()).hexdigest()
 
 
-def find_subject(
-    client: Client, name: str, kind: Kind, language: str, codes: CodeList | None = None
-) -> Audience:
+def find_subject(client: Client, name: str, kind: Kind, codes: CodeList | None = None) -> Audience:
     """Return an audience without voters. Raises NotFound, and LocalError if it is not the time.
 
     For a notice, `name` may also be a draft's, or the path of an election file. The store of
@@ -159,7 +151,7 @@ def find_subject(
             _check_open(vote, kind)
         return _meeting_subject(Directory(client, codes), name, kind)
     if kind == Kind.RESULTS:
-        return _results_subject(client, vote, language)
+        return _results_subject(client, vote, codes)
     return _voting_subject(client, vote, kind)
 
 
@@ -180,45 +172,47 @@ def _cancellation_subject(directory: Directory, name: str) -> Audience:
     )
 
 
-def _results_subject(client: Client, vote: Vote, language: str) -> Audience:
+def _results_subject(client: Client, vote: Vote, codes: CodeList | None) -> Audience:
     if vote.is_annulled:
         raise _no_result(vote.name)
-    results = [_part_result(client, part, language) for part in vote.parts]
-    publications = [result.publication for result in results if result.publication]
-    changes = "".join(result.casting_vote for part in publications for result in part.results)
+    elections = {part.name: part for part in vote.parts}
+    parts = [
+        _read_part(client, elections[listed]) if isinstance(listed, str) else MailedPart(listed)
+        for listed in list_parts(client, vote)
+    ]
+    facts = read_desk_facts(client, codes.path.parent, vote) if codes is not None else NO_FACTS
+    result = MailedResult(parts, vote, facts)
+    publications = result.publications
+    result = replace(result, roll_call=find_roll_call(client, publications[0], whole=False))
+    changes = "".join(counted.casting_vote for part in publications for counted in part.results)
     if vote.is_set:
         described, _ = describe_vote(client, vote)
     else:
         described = _describe_announced(client, read_details(client, vote, vote.leading))
-    subject = Audience(
-        described, vote.identity.hex(), letters=(), skipped={}, only=(), changes=changes
-    )
     may_know = not vote.is_sealed or described.officers_see_voters
-    if vote.is_set:  # each part tells its readers whether they have voted, if officers may know
-        participation = None if may_know else Participation()
-        results += removed_parts(client, vote)
-        return replace(subject, participation=participation, part_results=results)
-    [publication] = publications
-    return replace(
-        subject,
-        publication=publication,
-        sealed=results[0].sealed,
-        participation=Participation(voted=frozenset() if may_know else None),
-        roll_call=find_roll_call(client, publication, whole=False),
+    participation = Participation(voted=frozenset() if may_know else None)
+    return Audience(
+        described,
+        vote.identity.hex(),
+        letters=(),
+        skipped={},
+        only=(),
+        changes=changes,
+        result=result,
+        # In a set, each part tells its readers whether they have voted, if officers may know.
+        participation=None if vote.is_set and may_know else participation,
     )
 
 
-def _part_result(client: Client, part: Election, language: str) -> PartResult:
-    if part.annulled_because:
-        return PartResult(Vote.of_election(part))
+def _read_part(client: Client, part: Election) -> MailedPart:
     results = client.get_results(part.name)
     if results.outcome != GetResultsOutcome.AVAILABLE:
         require_no_paper_awaited(part)
         raise _no_result(part.name)
-    publication = fetch_publication(client, part.name, results, language=language)
+    publication = fetch_publication(client, part.name, results)
     require_reviewed(publication)
     linked = with_rounds(client, publication, with_tokens=True)
-    return PartResult(Vote.of_election(part), linked, read_sealed(client, part))
+    return MailedPart(linked, part, read_sealed(client, part))
 
 
 def _voting_subject(client: Client, vote: Vote, kind: Kind) -> Audience:
@@ -288,11 +282,11 @@ def with_participation(client: Client, book: AddressBook, audience: Audience) ->
     """Add who has voted to the audience of a result. Only sending needs that."""
     name = audience.election.name
     if audience.meeting:
-        participation = meeting_participation(client, name, audience.meeting.news.results)
+        participation = meeting_participation(client, name, audience.meeting.news.results.items)
         return replace(audience, participation=participation)
-    if audience.part_results and book.electorate is not None:
-        results = with_part_voters(client, audience.part_results, book.electorate, audience.only)
-        return replace(audience, part_results=results)
+    if audience.result and audience.result.is_set and book.electorate is not None:
+        result = with_part_voters(client, audience.result, book.electorate, audience.only)
+        return replace(audience, result=result)
     election = client.get_election(name)
     if election.HasField("delete_time"):  # nobody can tell any more
         return replace(audience, participation=None)

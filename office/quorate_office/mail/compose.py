@@ -4,7 +4,7 @@ The HTML loads nothing, so it tracks nobody. The organisation's own words are pl
 """
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import cache, lru_cache
 from importlib import resources
 from typing import NamedTuple
@@ -14,23 +14,18 @@ from markupsafe import Markup
 
 from quorate_common.messages import Message
 from quorate_counting.display import visible
-from quorate_counting.publishing.other_rounds import describe_rounds
-from quorate_counting.publishing.publication import Publication
 from quorate_office.i18n import translations
 from quorate_office.letters.mailing import LetterElection, Mailing
 from quorate_office.letters.meeting_changes import Passage
 from quorate_office.letters.news import News, NewsWriter
-from quorate_office.letters.outcomes import FOOTER_LINES, describe_election
 from quorate_office.letters.wording import Wording
 from quorate_office.mail.message import LOGO_ID, Mail, one_line
 from quorate_office.mail.participation import Participation
 from quorate_office.mail.queue import Kind
-from quorate_office.mail.set_results import PartResult, SetResultWriter
+from quorate_office.mail.results import MailedResult, ResultWriter
 from quorate_office.organisation.colour import USUAL_COLOUR
 from quorate_office.organisation.mail_account import SettingError, check_line
-from quorate_office.results.roll_call import RollCall
 from quorate_office.roll.codes_file import Letter
-from quorate_office.roll.links import checking_link
 from quorate_proto.signing.codes import format_code
 
 MAX_SUBJECT_CHARS = 200
@@ -95,14 +90,12 @@ class Composer:
         kind: what the mail is for.
         words: the organisation's own words.
         language: one of `quorate_office.i18n.LANGUAGES`.
-        publication: the result, for that kind of mail.
+        result: that of an election or a set, for that kind of mail.
         logo: the organisation's logo, from `logo_part`.
         colour: the organisation's colour, if it has chosen one.
         news: a meeting's changes or results.
         participation: who has voted, for a result.
-        roll_call: who voted how, for the result of a roll call.
         ballot_wording: the paragraphs of a board's decision, for a mail with its link.
-        part_results: the results of a set.
         ballots_left: for a set's reminder, the titles of what those who have begun have left.
     """
 
@@ -112,15 +105,13 @@ class Composer:
         kind: Kind,
         words: Words,
         language: str,
-        publication: Publication | None = None,
+        result: MailedResult | None = None,
         *,
         logo: str = "",
         colour: str = "",
         news: News | None = None,
         participation: Participation | None = None,
-        roll_call: RollCall | None = None,
         ballot_wording: Sequence[str] = (),
-        part_results: Sequence[PartResult] = (),
         ballots_left: Mapping[str, Sequence[str]] | None = None,
     ) -> None:
         if mailing.ballot is None:
@@ -131,16 +122,13 @@ class Composer:
         self._mailing = mailing
         self._election = mailing.ballot
         self._kind = kind
-        self._publication = publication
         self._participation = participation
-        self._roll_call = roll_call
         self._ballot_wording = ballot_wording
         self._wording = Wording(language, mailing.conventions)
         self._text = cache(self._wording.plain)  # most texts are the same for every voter
         self._title = one_line(self._election.title or self._election.name)
         self._news = NewsWriter(news, mailing, language)
-        self._set_result = SetResultWriter(part_results, mailing, language)
-        self._is_set_result = bool(part_results)
+        self._result = ResultWriter(result, mailing, language) if result else None
         self._ballots_left = ballots_left or {}
 
         text, subject = self._wording.reworded(words.text, words.subject)
@@ -149,7 +137,6 @@ class Composer:
         self._opening = own_paragraphs or [self._standard("text")]
         if own_paragraphs and kind == Kind.CANCELLATION:  # nobody may miss that
             self._opening.insert(0, self._standard("text"))
-        self._other_rounds = self._round_passages()
         self._details = [paragraph for paragraph in self._detail_paragraphs() if paragraph]
 
     def _standard(self, part: str) -> str:
@@ -157,30 +144,14 @@ class Composer:
 
     def _detail_paragraphs(self) -> list[str]:
         """Return the paragraphs between the news and the button, the same for all voters."""
-        if self._is_set_result:
+        if self._result:
             return []
-        if self._publication:
-            return describe_election(
-                self._publication,
-                self.language,
-                self._mailing.zone,
-                self._roll_call,
-                self._mailing.conventions,
-            )
         if self._kind == Kind.CANCELLATION:
             return [self._wording.cancelled(self._mailing)]
         if self._election.meeting:
             return self._meeting_paragraphs()
         corrections = _corrections(self._election, self.language)
         return [*self._ballot_wording, *corrections, *self._period()]
-
-    def _round_passages(self) -> list[Passage]:
-        """Return what a result says about its run-offs, or about the round before it."""
-        if self._publication is None:
-            return []
-        linked = replace(self._publication, result_page=f"{self._mailing.sites[0]}result")
-        notes = describe_rounds(linked, translations(self.language).gettext, one_line)
-        return [Passage(note.text, (), note.link, note.label) for note in notes]
 
     def _meeting_paragraphs(self) -> list[str]:
         if self._kind == Kind.RESULTS:
@@ -229,7 +200,7 @@ class Composer:
                 *self._left_to_do(letter),
                 *self._news.preface(self._kind, passages),
             ],
-            passages=[*passages, *self._other_rounds, *self._set_result.passages(letter.name)],
+            passages=self._result.passages(letter.name) if self._result else passages,
             details=[*self._details, *self._own_ballot(letter)],
             button=self._button(letter),
             absent=_Link(self._text("meeting.absent"), proxy_link),
@@ -293,14 +264,15 @@ class Composer:
         return [self._text("set.left", titles=one_line(", ".join(titles)))] if titles else []
 
     def _own_ballot(self, letter: Letter) -> list[str]:
-        """Return the paragraph on whether a ballot stands in a result's reader's name."""
+        """Return the paragraphs on whether a ballot stands in a result's reader's name."""
+        in_parts = self._result.own_ballots(letter.name) if self._result else []
         if self._participation is None:
-            return []
+            return in_parts
         if self._election.meeting:
             paragraph = self._participation.about_meeting(letter.name, self._wording)
         else:
             paragraph = self._participation.about_election(letter.name, self._wording)
-        return [paragraph] if paragraph else []
+        return [*in_parts, paragraph] if paragraph else in_parts
 
     def _period(self) -> list[str]:
         """Return the paragraphs on when to vote, and on what holds for those who have voted."""
@@ -323,19 +295,11 @@ class Composer:
         if self._kind.has_code:
             label = "meeting.open" if self._election.meeting else "mail.vote"
             return _Link(self._text(label), self._mailing.link(letter))
-        if self._is_set_result:
-            is_checked = self._election.sealed is not None and bool(letter.code)
-            label = "mail.results.check" if is_checked else "mail.results.open"
-            return _Link(self._text(label), self._set_result.link(letter.name))
-        if self._publication is None:
+        if self._result is None:
             return _Link("", "")
-        page = self._mailing.page_url("result")
-        publication = self._publication
-        if publication.about_sealed and publication.definition_hash and letter.code:
-            election_hash = bytes.fromhex(publication.definition_hash)
-            url = checking_link(page, letter.code, election_hash)
-            return _Link(self._text("mail.results.check"), url)
-        return _Link(self._text("mail.results.open"), page)
+        link = self._result.link(letter.name, letter.code)
+        is_checked = link != self._mailing.page_url("result")
+        return _Link(self._text("mail.results.check" if is_checked else "mail.results.open"), link)
 
     def _notes(self, letter: Letter, *, has_proxy_link: bool, is_requested: bool) -> list[str]:
         """Return the advice below the button."""
@@ -356,11 +320,13 @@ class Composer:
 
     def _reference(self, letter: Letter) -> list[str]:
         """Return the lines at the mail's foot, for voters who check."""
-        if self._is_set_result and self._election.e:
+        if self._result and self._election.e:
             return [f"{self._text('letter.election')}{self._text('colon')} {self._election.e}"]
+        if self._result:
+            [part, *_] = self._result.report.parts
+            return list(part.publication.about_sealed[:1]) if part.publication else []
         if not self._kind.has_code:
-            about_sealed = self._publication.about_sealed if self._publication else ()
-            return [one_line(line) for line in about_sealed[:FOOTER_LINES]]
+            return []
         return self._wording.reference(self._election, letter)
 
 

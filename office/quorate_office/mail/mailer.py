@@ -22,7 +22,6 @@ from quorate_client import Client, NotDone
 from quorate_client.errors import LocalError, local_error
 from quorate_common.messages import message_of
 from quorate_office import sharing
-from quorate_office.i18n import Edge
 from quorate_office.letters.mailing import is_set_up_in, with_portal, with_servers
 from quorate_office.letters.recipients import AddressBook
 from quorate_office.letters.wording import Wording
@@ -59,7 +58,6 @@ from quorate_office.mail.sending import Ending, Progress, SendLoop
 from quorate_office.mail.tracking import Tracking
 from quorate_office.mail.writer import Writer
 from quorate_office.organisation.mail_account import MailAccount
-from quorate_office.publishing import describe_sealed
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.credentials import CodeList, open_codes
 from quorate_office.roll.directory import Directory
@@ -217,11 +215,6 @@ class Mailer(Carrier, Reminders, Tracking):
         mailing = with_servers(self.organisation.mailing(subject.election))
         mailing = with_portal(mailing, self._folder)
         logo = logo_part(self._folder / self.organisation.logo) if self.organisation.logo else ""
-        publication = subject.publication
-        if publication and subject.sealed:
-            format_end = partial(self.organisation.format_time, language=language, edge=Edge.UNTIL)
-            about_sealed = tuple(describe_sealed(subject.sealed, language, format_end))
-            publication = replace(publication, about_sealed=about_sealed)
         news = subject.meeting.news if subject.meeting else None
         colour = self.organisation.colour
         return Composer(
@@ -229,14 +222,12 @@ class Mailer(Carrier, Reminders, Tracking):
             kind,
             words,
             language,
-            publication,
+            subject.result,
             logo=logo,
             colour=colour,
             news=news,
             participation=subject.participation,
-            roll_call=subject.roll_call,
             ballot_wording=subject.wording,
-            part_results=subject.part_results,
             ballots_left=subject.ballots_left,
         )
 
@@ -363,8 +354,7 @@ class Mailer(Carrier, Reminders, Tracking):
     def _subject(self, client: Client, request: Request) -> _Voters:
         """Return a request's audience without voters, and the book to find them in."""
         codes = self._code_list()
-        language = self.organisation.language
-        subject = find_subject(client, request.election, request.kind, language, codes)
+        subject = find_subject(client, request.election, request.kind, codes)
         if not subject.is_verified:
             subject = replace(subject, is_verified=is_set_up_in(self._folder, subject.election))
         is_final = bool(subject.publications)

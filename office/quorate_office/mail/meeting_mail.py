@@ -25,14 +25,16 @@ from quorate_office.letters.describing import invitation_to
 from quorate_office.letters.editions import Edition
 from quorate_office.letters.mailing import LetterElection
 from quorate_office.letters.meeting_changes import describe_changes
+from quorate_office.letters.meeting_results import MeetingResults, read_items
 from quorate_office.letters.news import News
-from quorate_office.letters.outcomes import read_results
 from quorate_office.mail.annulment_mail import find_removed
 from quorate_office.mail.mailings import CANCELLED, Mailings, count_earlier, last_editions
 from quorate_office.mail.planning import failed_addresses, stalled_addresses
 from quorate_office.mail.queue import Kind, MailQueue
 from quorate_office.mail.untold import Untold
 from quorate_office.refusal import require_reviewed
+from quorate_office.results.desk_facts import read_desk_facts
+from quorate_office.results.member_changes import count_member_changes
 from quorate_office.roll.directory import Directory
 from quorate_office.store.database import Store
 from quorate_office.votes.lookup import look_up
@@ -89,7 +91,7 @@ def find_meeting_mail(directory: Directory, name: str, kind: Kind) -> MeetingMai
         raise local_error(problem, code="mail-not-for-meetings")
     meeting = directory.client.get_meeting(name)
     if kind == Kind.RESULTS:
-        return _results(directory.client, meeting)
+        return _results(directory, meeting)
 
     election = invitation_to(directory.client, meeting)
     edition = Edition.of(meeting)
@@ -110,12 +112,13 @@ def find_meeting_mail(directory: Directory, name: str, kind: Kind) -> MeetingMai
     return mail._replace(occasion=f"{edition.digest}-{earlier}", readers=frozenset(outdated))
 
 
-def _results(client: Client, meeting: Meeting) -> MeetingMail:
+def _results(directory: Directory, meeting: Meeting) -> MeetingMail:
+    client = directory.client
     if meeting.state != MeetingState.ENDED:
         problem = f"{meeting.name} has not ended, so its results cannot be sent yet"
         raise local_error(problem, code="mail-meeting-not-ended")
     election = LetterElection.of_meeting(meeting.name, meeting.terms).with_read_token(client)
-    results = read_results(client, meeting)
+    results = read_items(client, meeting)
     # After the end, a vote can still be counted, annulled or decided by the casting vote.
     states = [(item.vote.name, item.vote.state.name) for item in results]
     publications = [item.publication for item in results if item.publication]
@@ -125,7 +128,10 @@ def _results(client: Client, meeting: Meeting) -> MeetingMail:
     # Without remarks, the digest must stay that of the batches which are stored already.
     remarks = [remark for counted in publications for remark in counted.corrections.remarks]
     digest = sha256(json.dumps([states, decisions, *remarks]).encode()).hexdigest()[:32]
-    news = News(Edition.of(meeting), results=results)
+    vote = Vote.of_meeting(meeting.name, meeting.terms, meeting.state)
+    facts = read_desk_facts(client, directory.codes.path.parent, vote)
+    member_changes = count_member_changes(client, meeting, client.read_audit_log())
+    news = News(Edition.of(meeting), results=MeetingResults(results, facts, member_changes))
     return MeetingMail(replace(election, has_ended=True), news, digest, occasion=digest)
 
 

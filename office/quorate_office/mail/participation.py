@@ -8,7 +8,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from quorate_client import Client
-from quorate_office.letters.outcomes import ItemResult
+from quorate_office.letters.meeting_results import ItemResult
 from quorate_office.letters.wording import Wording
 from quorate_office.roll.roll_copy import in_pages
 from quorate_proto.v1.election_pb2 import Election

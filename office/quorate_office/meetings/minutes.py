@@ -1,6 +1,5 @@
 """Collects what a meeting's minutes state: attendance, proxies, and each vote with its result."""
 
-import json
 from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -18,9 +17,11 @@ from quorate_client import (
     VoteState,
 )
 from quorate_client.api.audit_log import sealed_names, with_election_names
-from quorate_client.api.meetings import FIRST_CARD
 from quorate_client.sealed.definition import added_voters
 from quorate_counting.answers import Answer
+from quorate_counting.publishing.annulment import AnnulledPart
+from quorate_counting.publishing.conduct import NO_CHANGES, MemberChanges
+from quorate_counting.publishing.desk_facts import NO_FACTS, DeskFacts
 from quorate_counting.publishing.publication import Publication
 from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.mail.mailings import Row, read_rows
@@ -39,16 +40,19 @@ from quorate_office.meetings.participants import fixed_participants, forget_dele
 from quorate_office.meetings.proxy_requests import instructed_ballots
 from quorate_office.publishing import find_publication
 from quorate_office.results.accepted_names import accepted_names
+from quorate_office.results.annulments import read_annulment
+from quorate_office.results.desk_facts import read_desk_facts
+from quorate_office.results.member_changes import count_member_changes
 from quorate_office.results.rounds import with_later_rounds
 from quorate_office.results.tellers import tellers_of
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.former_names import stored_names
 from quorate_office.votes.agenda_numbers import vote_numbers
+from quorate_office.votes.vote import Vote
 from quorate_proto.signing.confusables import name_key
 from quorate_proto.signing.electorate import GUEST
-from quorate_proto.signing.encoding import FieldReader, from_json, to_base64, to_json
-from quorate_proto.signing.roll import Add, Change, Reissue, Remove, parse_change
+from quorate_proto.signing.encoding import FieldReader, from_json, to_base64
 from quorate_record.meetings import guest_name
 from quorate_record.offline_votes import Hands
 from quorate_record.write_in_review import Accepted
@@ -93,7 +97,7 @@ class VoteRecord(NamedTuple):
     vote: MeetingVote
     excluded: tuple[str, ...] = ()
     publication: Publication | None = None
-    annulled_because: str = ""
+    annulment: AnnulledPart | None = None
     roll_call: Sequence[NamedBallot] = ()
     tellers: Sequence[str] = ()
     lost_proxies: Sequence[tuple[str, str]] = ()
@@ -104,15 +108,6 @@ class VoteRecord(NamedTuple):
     corrected: Sequence[str] = ()
     accepted: Accepted = MappingProxyType({})
     history: AmendmentHistory | None = None
-
-
-class Corrections(NamedTuple):
-    """How often a meeting's codes were replaced, and how its members changed after it began."""
-
-    replaced: int = 0
-    added: int = 0
-    removed: int = 0
-    reweighted: int = 0
 
 
 class Minutes(NamedTuple):
@@ -127,9 +122,10 @@ class Minutes(NamedTuple):
     attendance: Sequence[Attendee]
     votes: Sequence[VoteRecord]
     officers: Sequence[AuditLogEntry] = ()
-    corrections: Corrections = Corrections()
+    corrections: MemberChanges = NO_CHANGES
     notes: Mapping[str, str] = MappingProxyType({})
     mailings: Sequence[Row] = ()
+    facts: DeskFacts = NO_FACTS
 
 
 @dataclass(frozen=True)
@@ -226,7 +222,7 @@ def read_minutes(
     instructed = instructed_ballots(client, folder, meeting)
     log = client.read_audit_log()
     officers = named_officers(client, meeting, log)
-    corrections = _count_corrections(client, meeting, log)
+    corrections = count_member_changes(client, meeting, log)
     notes = read_notes(client, folder, meeting)
     publications = {record.vote.name: record.publication for record in records}
     votes = [
@@ -243,7 +239,8 @@ def read_minutes(
         for record in records
     ]
     mailings = read_rows(client, folder, meeting)
-    return Minutes(meeting, attendance, votes, officers, corrections, notes, mailings)
+    facts = read_desk_facts(client, folder, Vote.of_meeting(name, meeting.terms, meeting.state))
+    return Minutes(meeting, attendance, votes, officers, corrections, notes, mailings, facts)
 
 
 @dataclass(frozen=True)
@@ -261,8 +258,8 @@ class _VoteReader:
         excluded = sorted(self._name(member) for member in vote.draft.excluded)
         record = VoteRecord(number, vote, tuple(excluded))
         if vote.state == VoteState.ANNULLED:
-            election = self.client.get_election(vote.name)
-            return record._replace(annulled_because=election.annulled_because)
+            annulment = read_annulment(vote.draft.title, self.client.get_results(vote.name))
+            return record._replace(annulment=annulment)
         if vote.state != VoteState.PUBLISHED:
             return record
         publication = find_publication(self.client, vote.name, language=self.language)
@@ -330,43 +327,6 @@ def _annulled_hands(meeting: Meeting, vote: MeetingVote, log: AuditLog) -> Hands
         if row.object["meeting"] == meeting_id and row.object["vote"] == vote.name:
             return FieldReader(dict(row.object)).inner("hands", Hands.read)
     return None
-
-
-def _count_corrections(client: Client, meeting: Meeting, log: AuditLog) -> Corrections:
-    """Count new codes, and changes of members after the meeting began. Not cards or guests."""
-    if not meeting.terms.has_electorate:
-        return Corrections()
-    before_begin = _batches_before_begin(meeting, log)
-    counts = Counter[type]()
-    removed = set[int]()
-    guests = set[int]()
-    for batch in map(json.loads, client.get_roll_log(electorate=meeting.terms.meeting_id)):
-        for written in batch["acts"]:
-            change = parse_change(to_json(written))
-            if isinstance(change, Add) and change.group == GUEST:
-                guests.add(change.number)
-            # Any change of a removed member brings them back.
-            kind = Add if change.number in removed else type(change)
-            is_member = change.number < FIRST_CARD and change.number not in guests
-            if is_member and (isinstance(change, Reissue) or batch["seq"] not in before_begin):
-                counts[kind] += 1
-            if kind is Remove:
-                removed.add(change.number)
-            else:
-                removed.discard(change.number)
-    return Corrections(counts[Reissue], counts[Add], counts[Remove], counts[Change])
-
-
-def _batches_before_begin(meeting: Meeting, log: AuditLog) -> set[object]:
-    """Return the sequence numbers of the electorate's batches from before the meeting began."""
-    meeting_id = to_base64(meeting.terms.meeting_id)
-    sequence_numbers = set[object]()
-    for row in log.actions:
-        if row.what == "meeting-begin" and row.object.get("meeting") == meeting_id:
-            break
-        if row.object.get("electorate") == meeting_id:
-            sequence_numbers.add(row.object.get("seq"))
-    return sequence_numbers
 
 
 def distinct_names(attendance: Sequence[Attendee]) -> dict[int, str]:

@@ -1,10 +1,10 @@
 """Renders a meeting's minutes as one page that loads nothing, to print and sign.
 
-The decisions come first, and end with the signatures. The lists and the hashes are an annex.
+The outcomes come first, then the agenda with its figures, how the vote was run, and the signatures.
+The lists and the hashes are an annex.
 """
 
 from collections.abc import Sequence
-from dataclasses import replace
 from datetime import tzinfo
 from functools import cache
 from importlib import resources
@@ -13,12 +13,12 @@ from typing import NamedTuple
 import jinja2
 
 from quorate_client.validation import from_microseconds
-from quorate_counting.publishing.corrections import describe_corrections, describe_remarks
 from quorate_counting.publishing.export import page_environment
-from quorate_counting.publishing.publication import Publication
+from quorate_counting.publishing.parts import Phrasing
+from quorate_counting.publishing.report import Report
 from quorate_counting.publishing.rule_wording import describe_quorum
-from quorate_counting.publishing.sections import Section, sections
-from quorate_counting.publishing.sentences import Translate, format_weight
+from quorate_counting.publishing.sections import Section
+from quorate_counting.publishing.sentences import format_weight
 from quorate_counting.result import Result
 from quorate_office.i18n import (
     SOURCE_LANGUAGE,
@@ -29,6 +29,7 @@ from quorate_office.i18n import (
     translations,
 )
 from quorate_office.letters.mailing import LetterElection
+from quorate_office.letters.meeting_results import ItemResult, MeetingResults, meeting_report
 from quorate_office.letters.wording import Wording
 from quorate_office.mail.mailings import summarise
 from quorate_office.meetings.attendance import only_represented
@@ -42,15 +43,18 @@ from quorate_office.meetings.minutes_votes import (
     roll_call_lines,
 )
 from quorate_office.meetings.weighting import describe_weighting, names_weights
-from quorate_office.sealed.restored import REASON
 from quorate_office.votes.agenda_numbers import amended_number, vote_numbers
 
 
 class _AgendaItem(NamedTuple):
-    """An item of the agenda. `results` has a section for each question of a counted vote."""
+    """An item of the agenda. `results` has a section for each question of a counted vote.
+
+    `state` stands in place of the outcome of any other vote.
+    """
 
     record: VoteRecord
     results: Sequence[Section]
+    state: str = ""
 
 
 class _Words:
@@ -84,13 +88,13 @@ class _Words:
         unit = self._minutes.meeting.terms.weight_unit
         return format_weight(amount, unit, self.gettext) if unit else self.number(amount)
 
-    def shorten(self, section: Section, result: Result) -> Section:
-        """Return a result without the figures of a quorum that was met. The annex has those."""
+    def reasons(self, section: Section, result: Result) -> list[str]:
+        """Return what stands beside a vote's figures. The annex has those of a met quorum."""
+        paragraphs = [*section.caveats, *section.details]
         if not result.quorum or not result.quorum.met:
-            return section
-        others = [reason for reason in section.verdict.reasons if reason not in section.quorum]
-        reasons = (*others, self.gettext("The quorum was met."))
-        return replace(section, verdict=replace(section.verdict, reasons=reasons))
+            return paragraphs
+        others = [paragraph for paragraph in paragraphs if paragraph != " ".join(section.quorum)]
+        return [*others, self.gettext("The quorum was met.")]
 
     def taking(self, record: VoteRecord) -> list[str]:
         """Return sentences on how and when a vote was taken."""
@@ -122,14 +126,6 @@ class _Words:
         number = amended_number(self._minutes.meeting, record.vote.name)
         return self.gettext("Amendment to item {}").format(number) if number else ""
 
-    def corrections(self, publication: Publication) -> Sequence[str]:
-        """Return sentences on the corrections of one vote."""
-        return describe_corrections(publication, self.gettext, self.moment)
-
-    def remarks(self, publication: Publication) -> Sequence[str]:
-        """Return sentences on the remarks that officers have added to one vote's result."""
-        return describe_remarks(publication, self.gettext, self.moment)
-
     def mailings(self) -> list[tuple[str, str]]:
         """Return what each mailing was, and sentences on when and how it went out."""
         gettext = self.gettext
@@ -143,6 +139,9 @@ class _Words:
         lines = list[tuple[str, str]]()
         for mailing in summarise(self._minutes.mailings, self._zone):
             sentences = [f"{self.moment(mailing.at_us)}."] if mailing.at_us else []
+            if mailing.kind == "invitation" and self._minutes.facts.invitations:
+                lines.append((labels[mailing.kind], " ".join(sentences)))
+                continue  # the line on the invitations has their numbers
             if mailing.mails:
                 sentences.append(gettext("E-mails sent: {}.").format(self.number(mailing.mails)))
             if mailing.letters:
@@ -150,17 +149,6 @@ class _Words:
                 sentences.append(gettext("Letters printed: {}.").format(letters))
             lines.append((labels[mailing.kind], " ".join(sentences)))
         return lines
-
-    def changes_of_members(self) -> list[str]:
-        """Return sentences on the replaced codes, and on late changes of the members."""
-        counts = self._minutes.corrections
-        sentences = (
-            (self.gettext("Codes replaced: {}."), counts.replaced),
-            (self.gettext("Members added after the meeting began: {}."), counts.added),
-            (self.gettext("Members removed after the meeting began: {}."), counts.removed),
-            (self.gettext("Weights changed after the meeting began: {}."), counts.reweighted),
-        )
-        return [sentence.format(self.number(count)) for sentence, count in sentences if count]
 
 
 def write_minutes(  # noqa: PLR0913 - how to write them
@@ -202,11 +190,11 @@ def write_minutes(  # noqa: PLR0913 - how to write them
     if terms.quorum:
         quorum = describe_quorum(terms.quorum, gettext=gettext, weight_unit=terms.weight_unit)
 
+    report = _report(minutes, words, language)
     page = _template().render(
         _=gettext,
-        agenda=_agenda(minutes, gettext),
+        agenda=_agenda(minutes, report),
         attended=[attendee for attendee in came if not is_guest(attendee.member)],
-        corrections=words.changes_of_members(),
         counted_by={
             vote.name: describe_weighting(meeting, vote, gettext) for vote in meeting.votes
         },
@@ -226,20 +214,38 @@ def write_minutes(  # noqa: PLR0913 - how to write them
         only_represented=only_represented(minutes.attendance),
         organisation=organisation.strip(),
         quorum=quorum,
+        report=report,
         represented=[attendee for attendee in listed if attendee.proxies],
-        restore_reason=REASON,
         vote_field=vote_field,
         words=words,
     )
     return page.encode()
 
 
-def _agenda(minutes: Minutes, gettext: Translate) -> list[_AgendaItem]:
+def _report(minutes: Minutes, words: _Words, language: str) -> Report:
+    items = [
+        ItemResult(
+            record.label,
+            record.vote,
+            record.publication,
+            annulment=record.annulment,
+            amends=amended_number(minutes.meeting, record.vote.name),
+        )
+        for record in minutes.votes
+    ]
+    results = MeetingResults(items, minutes.facts, minutes.corrections)
+    phrasing = Phrasing(words.gettext, words.moment)
+    return meeting_report(results, phrasing, language, with_wording=False)
+
+
+def _agenda(minutes: Minutes, report: Report) -> list[_AgendaItem]:
     """Return the votes with their results, and the items without a vote in their places."""
-    items = list[_AgendaItem]()
-    for record in minutes.votes:
-        results = sections(record.publication, gettext) if record.publication else ()
-        items.append(_AgendaItem(record, results))
+    sections_of = {figures.part: figures.sections for figures in report.figures}
+    headline_of = {outcome.part: outcome.headline for outcome in report.outcomes}
+    items = [
+        _AgendaItem(record, sections_of.get(index, ()), headline_of[index].word)
+        for index, record in enumerate(minutes.votes)
+    ]
     numbers = vote_numbers(minutes.meeting)
     for place, item in minutes.meeting.without_vote:
         record = VoteRecord(0, item, label=numbers[item.name])

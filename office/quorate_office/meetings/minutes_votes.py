@@ -6,7 +6,6 @@ from collections.abc import Callable, Iterator, Sequence
 from quorate_client import MeetingVote, VoteState
 from quorate_counting.display import isolated
 from quorate_counting.publishing.sentences import Translate, display_names, join_names
-from quorate_counting.publishing.turnout import describe_paper
 from quorate_office.meetings.minutes import NamedBallot, VoteRecord
 from quorate_office.results.answer_lines import AnswerLine, answer_line
 
@@ -54,9 +53,6 @@ def _describe_ballots(
         yield gettext("It is not recorded whether the holders followed the instructions.")
     elif record.instructed == 0 and record.earlier:
         yield gettext("Instructions that were given for an earlier wording did not apply.")
-    paper = record.publication.paper if record.publication else None
-    if paper and paper.marks:
-        yield from describe_paper(paper, gettext)
     if record.tellers:
         tellers = join_names([isolated(name) for name in record.tellers], gettext)
         yield gettext("The papers were counted by {}.").format(tellers)

@@ -3,7 +3,6 @@
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from datetime import datetime
-from typing import TYPE_CHECKING
 
 from quorate_client import (
     Client,
@@ -17,7 +16,7 @@ from quorate_client import (
 from quorate_client.sealed.withheld import apply_doubts
 from quorate_client.validation import from_microseconds
 from quorate_counting.definition import Definition
-from quorate_counting.publishing.publication import Corrections, Publication, Remark
+from quorate_counting.publishing.publication import Corrections, Finality, Publication, Remark
 from quorate_counting.publishing.sentences import (
     Translate,
     format_weight,
@@ -26,9 +25,6 @@ from quorate_counting.publishing.sentences import (
 from quorate_counting.rules import Headcount
 from quorate_proto.v1.election_pb2 import Election
 from quorate_record.formats.definition import needs_weights
-
-if TYPE_CHECKING:
-    from quorate_office.i18n import Edge
 
 FormatEnd = Callable[[datetime], str]
 _ENGLISH = "en"
@@ -110,9 +106,11 @@ def read_publication(
         # Such an election's list of ballots may have every ballot at weight 1.
         publication = replace(publication, voted_weight=None)
     publication = apply_doubts(publication, now, sealed)
+    sentences = tuple(about_sealed)
     return replace(
         publication,
-        about_sealed=tuple(about_sealed),
+        about_sealed=sentences,
+        finality=_read_finality(sealed) if sealed and sentences else "",
         opened_us=max(election.open_time.ToMicroseconds(), election.announce_time.ToMicroseconds()),
         closed_us=election.end_time.ToMicroseconds(),
         corrections=_read_corrections(election),
@@ -146,23 +144,11 @@ def _read_corrections(election: Election) -> Corrections:
     )
 
 
-def certificate_times(
-    publication: Publication, format_time: "Callable[[datetime, Edge], str]"
-) -> Callable[[int], str]:
-    """Return the function that writes a certificate's times. It knows which of them are ends."""
-    from quorate_office.i18n import Edge  # noqa: PLC0415 - it is slow to load
-
-    ends_us = {
-        publication.closed_us,
-        publication.definition.ends_us,
-        *publication.corrections.extensions_us,
-    }
-
-    def write(time_us: int) -> str:
-        edge = Edge.UNTIL if time_us in ends_us else Edge.START
-        return format_time(from_microseconds(time_us), edge)
-
-    return write
+def _read_finality(election: SealedElection) -> Finality:
+    definition = election.definition
+    if election.stage == SealedStage.FINAL:
+        return "final"
+    return "provisional" if definition.complaints_s or not definition.key_holder else ""
 
 
 def describe_sealed(
@@ -182,9 +168,10 @@ def describe_sealed(
         names = ", ".join(trustee.name for trustee in definition.trustees)
         yield translate("Trustees: {}.").format(names)
     yield from describe_irregularities(election, translate)
-    if election.stage == SealedStage.FINAL and definition.key_holder:
+    finality = _read_finality(election)
+    if finality == "final" and definition.key_holder:
         yield translate("The result is final.")
-    elif election.stage == SealedStage.FINAL:
+    elif finality == "final":
         yield translate("Officers have confirmed it: it is final.")
     elif definition.complaints_s:
         from quorate_office.i18n import format_time  # noqa: PLC0415 - it is slow to load
@@ -192,7 +179,7 @@ def describe_sealed(
         deadline = from_microseconds(election.response.complaints_until_us)
         until = format_end(deadline) if format_end else format_time(deadline, language)
         yield translate("Provisional: complaints may come until {}.").format(until)
-    elif not definition.key_holder:
+    elif finality:
         yield translate("Provisional: an officer has yet to confirm the result.")
 
 

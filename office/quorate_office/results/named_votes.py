@@ -7,8 +7,8 @@ from collections.abc import Iterator
 
 from quorate_client import Client
 from quorate_counting.display import isolated
-from quorate_counting.publishing.certificate import NamedVotes
 from quorate_counting.publishing.publication import Publication
+from quorate_counting.publishing.report import NamedVotes
 from quorate_counting.publishing.sentences import Translate, format_weight
 from quorate_office.results.roll_call import Entry, RollCall, read_roll_call
 

@@ -1,15 +1,15 @@
-"""The results of a vote, part by part, and their one certificate."""
+"""The results of a vote, part by part."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 
 from quorate_client import Client, Results
 from quorate_counting.publishing.annulment import AnnulledPart
-from quorate_counting.publishing.certificate import Certificate, set_certificate
-from quorate_counting.publishing.sentences import Translate
+from quorate_counting.publishing.parts import AwaitedPart, PartResult
 from quorate_office.results.annulments import read_annulment
+from quorate_office.results.fetching import FormatEnd, find_publication
+from quorate_office.results.rounds import with_rounds
 from quorate_office.votes.vote import Vote
 from quorate_proto.v1.election_pb2 import Removal
-from quorate_record.formats.definition import format_fingerprint
 
 
 def list_parts(client: Client, vote: Vote) -> list[str | AnnulledPart]:
@@ -38,11 +38,19 @@ def describe_parts(
     return parts
 
 
-def join_certificates(
-    vote: Vote, parts: Sequence[Certificate | AnnulledPart], gettext: Translate
-) -> Certificate:
-    """Return one certificate for a vote's parts. At least one of them has a result."""
-    if not vote.is_set and isinstance(parts[0], Certificate):
-        return parts[0]
-    fingerprint = format_fingerprint(vote.identity) if vote.is_sealed else ""
-    return set_certificate(vote.name, vote.title, fingerprint, parts, gettext)
+def read_parts(
+    client: Client, vote: Vote, language: str, format_end: FormatEnd, result_page: str
+) -> list[PartResult]:
+    """Return what has become of each part. The last three arguments are as for its publication."""
+    titles = {part.name: part.title for part in vote.parts}
+    results = list[PartResult]()
+    for listed in list_parts(client, vote):
+        if isinstance(listed, AnnulledPart):
+            results.append(listed)
+        elif publication := find_publication(
+            client, listed, language=language, format_end=format_end
+        ):
+            results.append(with_rounds(client, publication, result_page))
+        else:
+            results.append(AwaitedPart(titles.get(listed, listed), listed))
+    return results

@@ -13,8 +13,8 @@ from quorate_counting import Question, count, pack
 from quorate_counting.publishing.corrections import describe_remarks
 from quorate_counting.publishing.export import write_csv, write_json, write_page
 from quorate_counting.publishing.publication import Corrections, Remark
-from quorate_office.letters.outcomes import describe_election
 from quorate_office.publishing import write_certificate
+from support.samples.result_mail import result_mail
 from support.samples.results import published
 
 ADDED_US = 1_930_000_000_000_000  # 2031-02-27 23:06 UTC
@@ -37,7 +37,7 @@ def forms_of(publication):
         text_of(write_certificate(publication)),
         write_csv(publication).decode(),
         "\n".join(result_lines(publication)),
-        "\n".join(describe_election(publication, "en")),
+        "\n".join(result_mail(publication, "en")),
     ]
 
 
@@ -68,14 +68,14 @@ def test_remark_of_an_unnamed_officer_has_only_its_time():
 
 
 def test_mail_words_the_remark_in_the_readers_language_and_the_organisations_zone():
-    mail = "\n".join(describe_election(with_remark(), "de", ZoneInfo("Europe/Berlin")))
+    mail = "\n".join(result_mail(with_remark(), "de", ZoneInfo("Europe/Berlin")))
     assert re.search(r"Anmerkung der Wahlleitung \(Gus Gray, .*28\. Februar 2031, 00:06", mail)
 
 
 def test_mail_has_the_remark_before_the_count():
-    first_paragraph, *others = describe_election(with_remark(), "en")
+    first_paragraph, *others = result_mail(with_remark(), "en")
     assert TEXT in first_paragraph
-    assert others == describe_election(PLAIN, "en")
+    assert others == result_mail(PLAIN, "en")
 
 
 @pytest.mark.parametrize("character", ["\x1b", "\u202e"])

@@ -11,8 +11,8 @@ from quorate_counting.doubts import Doubts, assess
 from quorate_counting.publishing.export import write_csv, write_json, write_page
 from quorate_counting.publishing.sections import sections
 from quorate_counting.write_ins import CountInput, recount
-from quorate_office.letters.outcomes import describe_election
 from quorate_office.publishing import write_certificate
+from support.samples.result_mail import result_mail
 from support.samples.results import published
 
 ASKED = {"id": "q0", "text": "Who?", "choices": ["Ann"], "method": "plurality", "write_ins": True}
@@ -43,7 +43,7 @@ def test_every_form_tells_of_votes_for_an_unlike_name_without_the_spelling():
     publication = plain.with_unlike({"q0": {"Ann": 4}})
     writers = (write_page, write_certificate, write_csv, write_json)
     forms = [write(publication).decode() for write in writers]
-    forms += [" ".join(describe_election(publication, "en")), " ".join(result_lines(publication))]
+    forms += [" ".join(result_mail(publication, "en")), " ".join(result_lines(publication))]
     for text in forms:
         assert UNLIKE in text
         assert "Zoe" not in text

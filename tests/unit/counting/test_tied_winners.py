@@ -8,8 +8,8 @@ from quorate_cli.output.results import result_lines
 from quorate_counting import Question, count, pack
 from quorate_counting.publishing.export import write_csv, write_json, write_page
 from quorate_counting.publishing.sections import sections
-from quorate_office.letters.outcomes import describe_election
 from quorate_office.publishing import write_certificate
+from support.samples.result_mail import result_mail
 from support.samples.results import published
 
 NAMES = ["Ann", "Ben", "Cyn", "Dan"]
@@ -83,7 +83,7 @@ def test_winners_whom_the_count_ranks_get_no_note(method, votes, seats):
 def test_every_form_of_a_result_has_the_note_once():
     publication = publication_of("plurality", CHOSEN)
     forms = [write(publication).decode() for write in (write_page, write_certificate, write_csv)]
-    forms.append(" ".join(describe_election(publication, "en")))
+    forms.append(" ".join(result_mail(publication, "en")))
     forms.append(" ".join(result_lines(publication)))
     for form in forms:
         text = form.replace('<bdi translate="no">', "").replace("</bdi>", "")

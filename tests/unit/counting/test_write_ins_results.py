@@ -12,8 +12,8 @@ from quorate_counting.doubts import Doubts
 from quorate_counting.publishing.export import write_csv, write_json, write_page
 from quorate_counting.publishing.sections import sections
 from quorate_counting.write_ins import CountInput, recount
-from quorate_office.letters.outcomes import describe_election
 from quorate_office.publishing import write_certificate
+from support.samples.result_mail import result_mail
 from support.samples.results import EXAMPLES, published
 
 CHAIR = Question.from_json(
@@ -35,7 +35,7 @@ def publish(listed_votes, accepted=None, *others, **facts):
 
 def every_form(publication):
     files = [write(publication).decode() for write in (write_page, write_certificate, write_csv)]
-    mail = "\n".join(describe_election(publication, "en"))
+    mail = "\n".join(result_mail(publication, "en"))
     return [*files, write_json(publication).decode(), mail, "\n".join(result_lines(publication))]
 
 

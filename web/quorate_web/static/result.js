@@ -44,6 +44,11 @@ function linkedBallots() {
   return all.filter((fields) => [...fields.values()].every(Boolean));
 }
 
+/** Move the check above the outcomes if it has failed. */
+function raiseAlarm() {
+  if (box.querySelector(".problem, .warn")) document.querySelector("main h1")?.after(box);
+}
+
 /** Return the reader's code for one election. @param {string} code of their login @param {HTMLElement} place */
 async function codeFor(code, { dataset: { electorate } }) {
   return code && electorate ? derivePartCode(await readCode(code), fromBase64(electorate)) : code;
@@ -73,35 +78,50 @@ function check(ownBox, { e, code, linked }, options) {
 
 /** Check all of the reader's ballots in a set. Their parts move to the top. @param {string} setCode @param {URLSearchParams[]} links */
 async function checkSet(setCode, links) {
-  const parts = /** @type {HTMLElement[]} */ ([...document.querySelectorAll(".set-part")]);
   const own = [];
-  for (const part of parts) {
-    const { e = "" } = part.dataset;
-    const code = await codeFor(setCode, part);
-    const linked = links.find((each) => each.get("e") === e);
-    if (linked || (code && (await hasStoredBallot(code, fromBase64(e))))) own.push({ part, e, code, linked });
+  for (const subject of /** @type {NodeListOf<HTMLElement>} */ (document.querySelectorAll("template.to-check"))) {
+    const { e = "" } = subject.dataset;
+    const code = await codeFor(setCode, subject);
+    const linked = links.find((fields) => fields.get("e") === e);
+    if (linked || (code && (await hasStoredBallot(code, fromBase64(e))))) own.push({ subject, e, code, linked });
   }
   if (!own.length) return box.replaceChildren(hint(links.length ? "check.other" : "check.elsewhere"), signIn);
-  document.getElementById("parts")?.prepend(...own.map(({ part }) => part));
-  box.replaceChildren(links.length > own.length ? hint("check.other") : "");
+  for (const { subject } of [...own].reverse()) moveToTop(drawingsOf(subject));
 
-  const checks = own.map(({ part, ...subject }) => {
-    const ownBox = /** @type {HTMLElement | null} */ (part.querySelector(".vote-check"));
-    const line = box.appendChild(summaryLine(part, ownBox));
-    const onShown = () => line.replaceChildren(...summaryLine(part, ownBox).childNodes);
-    const elsewhere = [otherAddresses(ownBox?.dataset.token)];
-    return () => ownBox && check(ownBox, subject, { findDrawing: () => part, elsewhere, onShown });
-  });
-  for (const run of checks) await run(); // one record at a time, for a phone's memory
+  // A browser that has none of the ballots says so once, and not for each of them.
+  const notHere = make("div", { hidden: true }, hint("check.elsewhere"), otherAddresses(own[0].subject.dataset.token));
+  box.replaceChildren(notHere, links.length > own.length ? hint("check.other") : "");
+  // One record at a time, for a phone's memory.
+  for (const { subject, ...ballot } of own) {
+    const drawings = drawingsOf(subject);
+    const ownBox = make("div");
+    Object.assign(ownBox.dataset, subject.dataset);
+    const label = make("strong", {}, subject.closest("details")?.querySelector("summary")?.textContent);
+    const line = make("div", { class: "own-part" }, label, ownBox);
+    notHere.before(line);
+    const onShown = () => {
+      const isDisproved = Boolean(ownBox.querySelector(".disproved"));
+      for (const drawing of drawings) drawing.classList.toggle("struck", isDisproved);
+      if (ownBox.querySelector(".not-here")) {
+        line.remove();
+        notHere.hidden = false;
+      }
+      raiseAlarm();
+    };
+    const findDrawing = () => make("div", {}, drawings.map((drawing) => drawing.cloneNode(true)));
+    await check(ownBox, ballot, { findDrawing, elsewhere: [make("span", { class: "not-here" })], onShown });
+  }
 }
 
-/** Return a ballot's title, with the first words of its check, or of why it has no result. @param {HTMLElement} part @param {HTMLElement | null} ownBox */
-function summaryLine(part, ownBox) {
-  const alarm = ownBox?.querySelector(".problem :is(h3, p), .warn");
-  const words = ownBox ? (alarm ?? ownBox.querySelector(".done") ?? ownBox.querySelector("p")) : part.querySelector(".card p");
-  const kind = alarm ? "flaw" : words?.matches(".done") ? "done" : "hint";
-  const title = make("strong", {}, part.querySelector("h2")?.textContent);
-  return make("p", {}, title, make("br"), make("span", { class: kind }, words?.textContent ?? localized("check.busy")));
+/** Return a part's outcomes in the list, and then its figures. @param {HTMLElement} subject */
+function drawingsOf(subject) {
+  const part = subject.closest("[data-part]")?.getAttribute("data-part");
+  return [...document.querySelectorAll(`[data-part="${part}"]`)];
+}
+
+/** Put elements before those of the other parts, in their order. @param {Element[]} elements */
+function moveToTop(elements) {
+  for (const element of [...elements].reverse()) element.parentElement?.querySelector("[data-part]")?.before(element);
 }
 
 async function start() {
@@ -117,7 +137,7 @@ async function start() {
   const linked = links.find((each) => each.get("e") === e);
   if (links.length && !linked) return box.replaceChildren(hint("check.other"), signIn);
   const elsewhere = [Boolean(linked) && signIn, otherAddresses(token)];
-  await check(box, { e, code: await codeFor(code, box), linked }, { findDrawing: () => document, elsewhere });
+  await check(box, { e, code: await codeFor(code, box), linked }, { findDrawing: () => document, elsewhere, onShown: raiseAlarm });
 }
 
 for (const each of document.querySelectorAll("a")) if (each.hreflang) each.hash = location.hash;

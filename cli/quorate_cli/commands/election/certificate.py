@@ -11,17 +11,17 @@ from quorate_cli.options.common import NameArgument, Settings, file_option, with
 from quorate_cli.options.locale import Language, check_zone, document_language, readable_settings
 from quorate_cli.output import console
 from quorate_cli.output.outcomes import rejected, require_available
-from quorate_client import Client
 from quorate_client.files.output import CERTIFICATE, write_output
-from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH, Certificate
+from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH
 from quorate_counting.publishing.export import write_certificate_page
-from quorate_office.i18n import Edge, translations
+from quorate_counting.publishing.parts import AwaitedPart
+from quorate_counting.publishing.publication import Publication
+from quorate_office.i18n import Edge
 from quorate_office.organisation.operator_site import operator_site
-from quorate_office.publishing import fetch_publication, with_tellers, word_certificate
-from quorate_office.results.code_count import count_in_folder
+from quorate_office.publishing import with_tellers, word_certificate
+from quorate_office.results.desk_facts import read_desk_facts
 from quorate_office.results.named_votes import find_roll_call
-from quorate_office.results.parts import join_certificates, list_parts
-from quorate_office.results.rounds import with_rounds
+from quorate_office.results.parts import read_parts
 from quorate_office.votes.lookup import look_up_or_none
 from quorate_office.votes.steps import require_announced
 
@@ -83,27 +83,10 @@ def certificate(  # noqa: PLR0913 - one argument per option
         stored = replace(stored, time_zone=zone)
     format_end = partial(stored.format_time, language=language_tag, edge=Edge.UNTIL)
 
-    def certify(client: Client, election: str) -> Certificate:
-        results = client.get_results(election)
-        require_available(results)
-        publication = fetch_publication(
-            client, election, results, language=language_tag, format_end=format_end
-        )
-        publication = with_tellers(client, Path(), publication)
-        site = operator_site(Path()) or stored.site
-        result_page = f"{site.rstrip('/')}/result" if site else ""
-        publication = with_rounds(client, publication, result_page)
-        profile = settings.profile()
-        is_officer = profile.lab or bool(profile.officers)
-        return word_certificate(
-            publication,
-            organisation=organisation,
-            language=language_tag,
-            zone=stored.zone,
-            conventions=stored.conventions,
-            code_count=count_in_folder(client, Path(), election),
-            roll_call=find_roll_call(client, publication, whole=True) if is_officer else None,
-        )
+    site = operator_site(Path()) or stored.site
+    result_page = f"{site.rstrip('/')}/result" if site else ""
+    profile = settings.profile()
+    is_officer = profile.lab or bool(profile.officers)
 
     with settings.client() as client:
         vote = look_up_or_none(client, name)
@@ -112,12 +95,25 @@ def certificate(  # noqa: PLR0913 - one argument per option
         require_announced(vote)
         if vote.is_annulled:
             raise rejected("ELECTION_ANNULLED", vote.annulled_because)
-        parts = [
-            certify(client, part) if isinstance(part, str) else part
-            for part in list_parts(client, vote)
-        ]
-    gettext = translations(language_tag, stored.conventions).gettext
-    words = join_certificates(vote, parts, gettext)
+        results = read_parts(client, vote, language_tag, format_end, result_page)
+        for result in results:
+            if isinstance(result, AwaitedPart):
+                require_available(client.get_results(result.name))
+                raise rejected("COUNTING")  # its result came just now
+        first = results[0]
+        roll_call = None
+        if is_officer and isinstance(first, Publication):
+            roll_call = find_roll_call(client, first, whole=True)
+        words = word_certificate(
+            vote,
+            [with_tellers(client, Path(), result) for result in results],
+            organisation=organisation,
+            language=language_tag,
+            zone=stored.zone,
+            conventions=stored.conventions,
+            facts=read_desk_facts(client, Path(), vote),
+            roll_call=roll_call,
+        )
     page = write_certificate_page(words, language_tag)
     if to is None:
         console.print_bytes(page)

@@ -22,6 +22,7 @@ from quorate_client import Client
 from quorate_client.files.output import BALLOTS, RESULT, check_output, write_output
 from quorate_counting.display import visible
 from quorate_counting.publishing.data_export import write_json
+from quorate_counting.publishing.parts import PartResult
 from quorate_counting.publishing.publication import Publication
 from quorate_office.refusal import describe_awaited_paper
 from quorate_office.results.fetching import fetch_publication
@@ -108,7 +109,7 @@ def result(  # noqa: PLR0913 - as many ways to write it
         elif form is Format.TABLE:
             content = _tables(client, vote, publications)
         else:
-            content = write_result(publications, form, vote)
+            content = write_result(_with_annulled(client, vote, publications), form, vote)
     if to is None:
         console.print_bytes(content)
     else:
@@ -129,6 +130,17 @@ def _publication(client: Client, part: Election, form: Format, *, wait: bool) ->
 
         return with_rounds(client, publication)
     return publication
+
+
+def _with_annulled(
+    client: Client, vote: Vote, publications: Sequence[Publication]
+) -> list[PartResult]:
+    """Return a vote's results with its annulled parts, in their order."""
+    from quorate_office.results.parts import list_parts  # noqa: PLC0415 - only files need it
+
+    by_name = {publication.name: publication for publication in publications}
+    listed = list_parts(client, vote)
+    return [by_name[part] if isinstance(part, str) else part for part in listed]
 
 
 def _tables(client: Client, vote: Vote, publications: Sequence[Publication]) -> bytes:

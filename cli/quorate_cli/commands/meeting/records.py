@@ -168,7 +168,7 @@ def _record_json(content: Minutes, record: VoteRecord) -> dict[str, object]:
         "amendments": [_amendment_json(amendment) for amendment in amendments],
         "corrected_wordings": list(record.corrected),
         "annulled_hands": record.annulled_hands.as_json() if record.annulled_hands else None,
-        "annulled_because": record.annulled_because or None,
+        "annulled_because": record.annulment.reason if record.annulment else None,
         "result": json.loads(write_json(record.publication)) if record.publication else None,
         "note": content.notes.get(notes.vote_field(record.vote.name)),
         "tellers": list(record.tellers),

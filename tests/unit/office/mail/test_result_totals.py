@@ -8,12 +8,12 @@ from quorate_counting import Headcount
 from quorate_counting.doubts import Doubts
 from quorate_counting.publishing.sections import sections
 from quorate_counting.publishing.totals import MAX_LISTED_CHOICES
-from quorate_office.letters.outcomes import describe_election
+from support.samples.result_mail import result_mail
 from support.samples.results import EXAMPLES, counted, published
 
 
 def lines_of(publication):
-    return describe_election(publication, "en")[0].splitlines()
+    return result_mail(publication, "en")[0].splitlines()
 
 
 def test_mail_lists_the_winner_first_and_the_blank_votes_last():

@@ -3,7 +3,8 @@
  * Comparing the outcomes and charts of a page with the result that the browser has counted.
  *
  * The web server draws them, with `result_macros.html`, so that they need no script. This reads
- * them back: the outcome's word and winners, and each row's name, figure, mark and bar.
+ * them back: each outcome's district, question, word and winners, and each row's name, figure, mark
+ * and bar.
  */
 
 import { winnersOf } from "../counting/margins.js";
@@ -25,11 +26,13 @@ const MOTION_SEGMENTS = ["rect.yes", "rect.no", "rect.abstain"];
  * Return whether a page shows these results.
  *
  * @param {ParentNode} page
- * @param {{questions: Question[], classes: {weight: number}[], weight_unit?: string}} definition
+ * @param {{title: string, groups: string[], questions: Question[], classes: {weight: number}[], weight_unit?: string}} definition
  * @param {Result[]} results
  */
-export function showsResults(page, { questions, classes, weight_unit: unit = "" }, results) {
+export function showsResults(page, { title, groups, questions, classes, weight_unit: unit = "" }, results) {
   const hasDecimalShares = unit.startsWith("0.") && classes.some(({ weight }) => weight > 1);
+  const districts = [...page.querySelectorAll(".outcomes .district")];
+  if (!districts.every((district) => isOwnDistrict(district, title, groups))) return false;
   return questions.every((defined, index) => {
     const result = results[index];
     const question = withNewNames(defined, result);
@@ -38,9 +41,16 @@ export function showsResults(page, { questions, classes, weight_unit: unit = "" 
     const charts = find(".chart");
     const weightsPerShare = hasDecimalShares && question.weighted !== false ? Math.round(1 / Number(unit)) : 1;
     if (!headlines.length || !charts.length) return false;
+    if (!find(".question").every((heading) => plain(heading.textContent) === plain(question.text))) return false;
     if (!headlines.every((headline) => isTrueHeadline(headline, question, result))) return false;
     return charts.every((chart) => isTrueChart(chart, question, result, weightsPerShare));
   });
+}
+
+/** Return whether a label is that of this part of a set; see `parts.py`. @param {Element} label @param {string} title @param {string[]} groups */
+function isOwnDistrict(label, title, groups) {
+  const shown = plain(label.textContent);
+  return plain(title).endsWith(`(${shown})`) || shown === plain(groups.join(","));
 }
 
 /** @param {Element} headline @param {Question} question @param {Result} result */
@@ -130,10 +140,11 @@ function areToScale(bars) {
   return bars.every(({ amount, length }) => Math.abs(length - amount * scale) <= LENGTH_TOLERANCE);
 }
 
+/** Return a text without spaces and hidden characters, which the server writes as escapes such as \u202e. @param {string | null} text */
+const plain = (text) => (text ?? "").replace(/\\(x[0-9a-f]{2}|u[0-9a-f]{4}|U[0-9a-f]{8})|[\p{Cc}\p{Cf}\p{Z}]/gu, "");
+
 /** Return whether an element begins with this name. @param {Element} element @param {string} name */
 function isNamed(element, name = "") {
-  // The server writes hidden characters as escapes, such as \u202e.
-  const plain = (/** @type {string} */ text) => text.replace(/\\(x[0-9a-f]{2}|u[0-9a-f]{4}|U[0-9a-f]{8})|[\p{Cc}\p{Cf}\p{Z}]/gu, "");
   const shown = element.querySelector("bdi")?.textContent;
   return typeof shown === "string" && plain(shown) === plain(name);
 }

@@ -16,8 +16,8 @@ from starlette.responses import JSONResponse, Response
 
 from quorate_client import Client, ElectionDetails, GetResultsOutcome, LocalError
 from quorate_counting.decision import runoff_candidates, runoff_question
-from quorate_counting.publishing.certificate import NamedVotes
 from quorate_counting.publishing.percentages import percentage
+from quorate_counting.publishing.report import NamedVotes
 from quorate_counting.publishing.rule_wording import describe_withdrawal
 from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.questions import Question
@@ -65,7 +65,7 @@ from quorate_web.server.form import FormFields
 from quorate_web.server.i18n import Text
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.page import Page
-from quorate_web.server.remarks import remarks_for
+from quorate_web.server.phrasing import remarks_for
 from quorate_web.server.request import redirect
 
 

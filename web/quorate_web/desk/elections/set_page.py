@@ -7,7 +7,7 @@ from quorate_counting.publishing.percentages import percentage
 from quorate_counting.publishing.sections import Section, sections
 from quorate_office.elections.status import PartStatus
 from quorate_web.desk.request import DeskContext
-from quorate_web.server.remarks import remarks_for
+from quorate_web.server.phrasing import remarks_for
 
 
 class PartRow(NamedTuple):

@@ -1,7 +1,7 @@
 """An election's result as a page, a certificate or a file, or why there is none yet."""
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import nullcontext
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
@@ -19,27 +19,27 @@ from quorate_client import (
 from quorate_client.election_sets import leading_part
 from quorate_client.validation import from_microseconds
 from quorate_counting.publishing.annulment import AnnulledPart
-from quorate_counting.publishing.certificate import Certificate, certificate
-from quorate_counting.publishing.code_count import NO_DESK, describe_code_count
+from quorate_counting.publishing.certificate import Certificate
+from quorate_counting.publishing.parts import AwaitedPart, PartResult
 from quorate_counting.publishing.publication import Publication
-from quorate_counting.publishing.sections import Section, sections
+from quorate_counting.publishing.report import Report
 from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.publishing import describe_sealed, read_publication
-from quorate_office.results.fetching import FormatEnd, certificate_times
+from quorate_office.results.fetching import FormatEnd
 from quorate_office.results.files import MEDIA_TYPES, write_result
-from quorate_office.results.parts import describe_parts, join_certificates
+from quorate_office.results.parts import describe_parts
+from quorate_office.results.reports import certify, report_on
 from quorate_office.results.rounds import add_rounds, published_runoffs
 from quorate_office.votes.vote import RUNNING, Vote
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.record_pb2 import GetSealedElectionResponse
-from quorate_record.election_sets import Part
 from quorate_web.server.annulments import annulled_count_texts
 from quorate_web.server.i18n import End, Text, lazy
 from quorate_web.server.messages import HELD, MessageTexts, annulled, awaits_paper, no_result_yet
 from quorate_web.server.page import Page
+from quorate_web.server.phrasing import phrasing_in
 from quorate_web.server.reader import current_reader, held_tokens, read_token_for
-from quorate_web.server.remarks import remarks_for
 from quorate_web.server.removals import find_removal
 from quorate_web.server.request import RequestContext, page, redirect
 from quorate_web.server.settings import Settings
@@ -47,14 +47,10 @@ from quorate_web.site.views.sealed_api import has_members_copy
 
 
 @dataclass(frozen=True, kw_only=True)
-class ResultPage(Page):
-    """A published result."""
-
-    template = "result.html"
+class ResultView:
+    """One election's published result, with what its check and its downloads need."""
 
     publication: Publication
-    questions: Sequence[Section]
-    remarks: Sequence[str]
     election: Election | None
     election_hash: str
     """In base64. It is empty unless the election is sealed."""
@@ -68,17 +64,13 @@ class ResultPage(Page):
 
 
 @dataclass(frozen=True, kw_only=True)
-class PartView:
-    """One part on a set's page: its result, or the `reason` why it has none.
+class ResultPage(Page):
+    """A published result."""
 
-    `electorate` and `election_hash` are in base64. The latter is empty unless it is sealed.
-    """
+    template = "result.html"
 
-    title: str
-    electorate: str
-    election_hash: str
-    result: ResultPage | None = None
-    reason: MessageTexts = ()
+    report: Report
+    result: ResultView
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -88,8 +80,9 @@ class SetResultPage(Page):
     template = "set_result.html"
 
     name: str
-    title: str
-    part_views: Sequence[PartView]
+    report: Report
+    results: Mapping[int, ResultView]
+    """By the index of each part that has one."""
     is_complete: bool
     """Whether each part that stands has its result."""
 
@@ -153,27 +146,27 @@ async def result(ctx: RequestContext) -> Response:
     name = ctx.query("name")
     results = await ctx.client.get_results(name)
     if results.outcome == GetResultsOutcome.AVAILABLE:
-        return ctx.render_page(await _result_page(ctx, name, results, links_to_record=True))
+        view = await _read_view(ctx, name, results, links_to_record=True)
+        parts = [view.publication]
+        report = report_on(None, parts, phrasing_in(ctx, ctx.language, parts))
+        return ctx.render_page(ResultPage(report=report, result=view))
     if election_set := await _find_set(ctx, name, results):
         return await _show_set(ctx, election_set)
     return await _show_pending(ctx, name, results)
 
 
-async def _result_page(
+async def _read_view(
     ctx: RequestContext, name: str, results: Results, *, links_to_record: bool = False
-) -> ResultPage:
+) -> ResultView:
     localizer = ctx.site.renderer.localizers[ctx.language]
-    translate = localizer.catalogue.gettext
     published = await _read_published(ctx, name, results, ctx.language, localizer.format_end)
     published = await _with_rounds(ctx, published)
     election = published.details.election if published.details else None
     read_token = read_token_for(name) if election and election.members_only else b""
     if election and published.sealed and current_reader():
         ctx.reader.add(election.sealed, read_token)  # The link to the record names it by its hash.
-    return ResultPage(
+    return ResultView(
         publication=published.publication,
-        questions=sections(published.publication, translate),
-        remarks=remarks_for(ctx, published.publication),
         election=election,
         election_hash=to_base64(election.sealed) if election else "",
         read_token=to_base64(read_token),
@@ -212,43 +205,53 @@ async def _list_parts(ctx: RequestContext, election_set: ElectionSet) -> list[st
     return describe_parts(vote, removals, annulled_results)
 
 
-async def _show_set(ctx: RequestContext, election_set: ElectionSet) -> Response:
-    """Show every part's result. While none has one, say why."""
+async def _read_parts(
+    ctx: RequestContext, election_set: ElectionSet
+) -> list[ResultView | AnnulledPart | AwaitedPart]:
     titles = {part.name: part.title for part in election_set.parts}
 
-    async def read_part(part: Part, listed: str | AnnulledPart) -> PartView:
-        view = PartView(
-            title=titles.get(part.name, part.name),
-            electorate=to_base64(part.electorate_id),
-            election_hash=to_base64(part.definition_hash) if election_set.terms.is_sealed else "",
-        )
+    async def read_part(listed: str | AnnulledPart) -> ResultView | AnnulledPart | AwaitedPart:
         if isinstance(listed, AnnulledPart):
-            reason = annulled(listed.reason) if listed.reason else (lazy("Annulled."),)
-            return replace(view, title=listed.title, reason=reason)
+            return listed
         with reading_with(election_set.read_token(listed)):
             results = await ctx.client.get_results(listed)
             if results.outcome == GetResultsOutcome.AVAILABLE:
-                return replace(view, result=await _result_page(ctx, listed, results))
-            return replace(view, reason=await _why_pending(ctx, listed, results) or ())
+                return await _read_view(ctx, listed, results)
+        return AwaitedPart(titles.get(listed, listed), listed)
 
+    return await asyncio.gather(*map(read_part, await _list_parts(ctx, election_set)))
+
+
+def _as_results(views: Sequence[ResultView | AnnulledPart | AwaitedPart]) -> list[PartResult]:
+    return [view.publication if isinstance(view, ResultView) else view for view in views]
+
+
+async def _show_awaited(ctx: RequestContext, election_set: ElectionSet, name: str) -> Response:
+    """Say why a part of a set has no result."""
+    with reading_with(election_set.read_token(name)):
+        return await _show_pending(ctx, name, await ctx.client.get_results(name))
+
+
+async def _show_set(ctx: RequestContext, election_set: ElectionSet) -> Response:
+    """Show every part's result. While none has one, say why."""
     leading = leading_part(election_set.parts)
     if leading.state in RUNNING:  # spares reading each part
         return ctx.show_message(*no_result_yet(leading))
-    listed_parts = await _list_parts(ctx, election_set)
-    views = await asyncio.gather(*map(read_part, election_set.terms.parts, listed_parts))
-    standing = [
-        view for view, listed in zip(views, listed_parts, strict=True) if isinstance(listed, str)
-    ]
-    if not any(view.result for view in standing):
-        reasons = [view.reason for view in (*standing, *views) if view.reason]
-        return ctx.show_message(*reasons[0]) if reasons else await ctx.show_not_found()
+    views = await _read_parts(ctx, election_set)
+    published = {index: view for index, view in enumerate(views) if isinstance(view, ResultView)}
+    awaited = [view.name for view in views if isinstance(view, AwaitedPart)]
+    if not published:
+        return await _show_awaited(ctx, election_set, awaited[0] if awaited else leading.name)
     # The tokens of the parts' run-offs may have pushed this one out of the cookie.
     ctx.reader.add(election_set.name, election_set.read_token(leading.name))
+    results = _as_results(views)
     set_page = SetResultPage(
         name=election_set.name,
-        title=election_set.terms.title,
-        part_views=views,
-        is_complete=all(view.result for view in standing),
+        report=report_on(
+            Vote.of_set(election_set), results, phrasing_in(ctx, ctx.language, results)
+        ),
+        results=published,
+        is_complete=not awaited,
     )
     return ctx.render_page(set_page)
 
@@ -259,42 +262,30 @@ async def site_certificate(ctx: RequestContext) -> Response:
     name = ctx.query("name")
     results = await ctx.client.get_results(name)
     if results.outcome == GetResultsOutcome.AVAILABLE:
-        content = await _certify(ctx, name, results)
-        return ctx.render_page(CertificatePage(certificate=content, name=name))
+        view = await _read_view(ctx, name, results)
+        return _show_certificate(ctx, name, None, [view.publication])
     election_set = await _find_set(ctx, name, results)
     if election_set is None:
         return await _show_pending(ctx, name, results)
     if not election_set.standing:
         return redirect("/result", name=name)
 
-    parts = list[Certificate | AnnulledPart]()
-    for listed in await _list_parts(ctx, election_set):
-        if isinstance(listed, AnnulledPart):
-            parts.append(listed)
-            continue
-        with reading_with(election_set.read_token(listed)):
-            results = await ctx.client.get_results(listed)
-            if results.outcome != GetResultsOutcome.AVAILABLE:
-                return await _show_pending(ctx, listed, results)
-            parts.append(await _certify(ctx, listed, results))
-    gettext = ctx.site.renderer.localizers[ctx.language].catalogue.gettext
-    content = join_certificates(Vote.of_set(election_set), parts, gettext)
-    return ctx.render_page(CertificatePage(certificate=content, name=name))
+    parts = _as_results(await _read_parts(ctx, election_set))
+    for part in parts:
+        if isinstance(part, AwaitedPart):
+            return await _show_awaited(ctx, election_set, part.name)
+    return _show_certificate(ctx, name, Vote.of_set(election_set), parts)
 
 
-async def _certify(ctx: RequestContext, name: str, results: Results) -> Certificate:
+def _show_certificate(
+    ctx: RequestContext, name: str, vote: Vote | None, results: Sequence[PartResult]
+) -> Response:
     organisation = ctx.site.settings.organisation
     is_named = organisation != Settings.model_fields["organisation"].default
-    localizer = ctx.site.renderer.localizers[ctx.language]
-    published = await _read_published(ctx, name, results, ctx.language, localizer.format_end)
-    published = await _with_rounds(ctx, published)
-    return certificate(
-        published.publication,
-        organisation if is_named else "",
-        certificate_times(published.publication, localizer.format_timestamp),
-        localizer.catalogue.gettext,
-        describe_code_count(NO_DESK, localizer.catalogue.gettext),
-    )
+    phrasing = phrasing_in(ctx, ctx.language, results)
+    report = report_on(vote, results, phrasing)
+    content = certify(vote, report, organisation if is_named else "", phrasing)
+    return ctx.render_page(CertificatePage(certificate=content, name=name))
 
 
 @page
@@ -303,9 +294,12 @@ async def result_file(ctx: RequestContext) -> Response:
     name = ctx.query("name")
     suffix = ctx.request.path_params["form"]
     election_set = await _find_set(ctx, name, await ctx.client.get_results(name))
-    names = [part.name for part in election_set.standing] if election_set else [name]
-    publications = list[Publication]()
-    for part in names:
+    listed = await _list_parts(ctx, election_set) if election_set else [name]
+    parts = list[PartResult]()
+    for part in listed:
+        if isinstance(part, AnnulledPart):
+            parts.append(part)
+            continue
         with reading_with(election_set.read_token(part)) if election_set else nullcontext():
             results = await ctx.client.get_results(part)
             if results.outcome != GetResultsOutcome.AVAILABLE:
@@ -313,11 +307,12 @@ async def result_file(ctx: RequestContext) -> Response:
             published = await _read_published(ctx, part, results, SOURCE_LANGUAGE)
             if suffix == "html":
                 published = await _with_rounds(ctx, published)
-        publications.append(replace(published.publication, result_page=""))  # a file has no links
-    if not publications or suffix not in MEDIA_TYPES:
+        parts.append(replace(published.publication, result_page=""))  # a file has no links
+    has_result = any(isinstance(part, Publication) for part in parts)
+    if not has_result or suffix not in MEDIA_TYPES:
         return redirect("/result", name=name)
     whole = Vote.of_set(election_set) if election_set else None
-    content = write_result(publications, suffix, whole)
+    content = write_result(parts, suffix, whole)
     headers = {"Content-Disposition": f'attachment; filename="result.{suffix}"'}
     return Response(content, media_type=MEDIA_TYPES[suffix], headers=headers)
 

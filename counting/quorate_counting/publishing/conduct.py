@@ -1,0 +1,291 @@
+"""How a vote was run: the last part of every result. All documents take their lines from here.
+
+Rule 1. A fact has one line, also if it holds in several parts of a set or votes of a meeting.
+Rule 2. What is ordinary has no line. The invitations always have one.
+Rule 3. A line with one of the desk's facts names the desk. What a document cannot know, it says
+        so, and never gives as zero.
+"""
+
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
+from itertools import chain
+from typing import NamedTuple
+
+from quorate_counting.publishing.code_count import (
+    NoCount,
+    describe_holders,
+    describe_recipient,
+    describe_total,
+)
+from quorate_counting.publishing.corrections import describe_corrections
+from quorate_counting.publishing.desk_facts import DeskFacts, Invitations
+from quorate_counting.publishing.parts import Part, Phrasing, count_members, merge_sentences
+from quorate_counting.publishing.publication import Corrections, PaperCount, Publication
+from quorate_counting.publishing.sentences import Translate, decimal
+from quorate_counting.publishing.turnout import describe_paper
+from quorate_counting.rules import Headcount
+
+_NEVER_COUNTED = frozenset({NoCount.NO_DESK, NoCount.OWN_COMPUTER})
+
+
+class MemberChanges(NamedTuple):
+    """How often a meeting's codes were replaced, and how its members changed after it began."""
+
+    replaced: int = 0
+    added: int = 0
+    removed: int = 0
+    reweighted: int = 0
+
+
+NO_CHANGES = MemberChanges()
+
+
+class Conduct(NamedTuple):
+    """How a vote was run, in words.
+
+    Attributes:
+        grave: the lines that no reader may miss. They come first.
+        other: the other lines.
+        caveats: the small print, which holds for every vote of this kind.
+    """
+
+    heading: str
+    grave: Sequence[str]
+    other: Sequence[str]
+    caveats: Sequence[str]
+
+    @property
+    def lines(self) -> list[str]:
+        """All lines above the small print."""
+        return [*self.grave, *self.other]
+
+
+def describe_conduct(
+    parts: Sequence[Part],
+    facts: DeskFacts,
+    phrasing: Phrasing,
+    member_changes: MemberChanges = NO_CHANGES,
+) -> Conduct:
+    """Return how an election, a set or a meeting was run."""
+    gettext = phrasing.gettext
+    standing = [(part.label, part.publication) for part in parts if part.publication]
+    publications = [publication for _, publication in standing]
+    is_set = any(part.is_in_set for part in parts)
+    with_figures = [("", _add_up(publications))] if is_set and standing else standing
+
+    def for_each(
+        labelled: Sequence[tuple[str, Publication]],
+        describe: Callable[[Publication, Phrasing], Iterator[str]],
+    ) -> list[str]:
+        sentences = [
+            (label, list(describe(publication, phrasing))) for label, publication in labelled
+        ]
+        return merge_sentences(sentences, gettext, total=len(labelled))
+
+    invitations = _describe_invitations(facts, phrasing)
+    has_uninvited = facts.invitations is not None and facts.invitations.neither > 0
+    grave = [invitations] if has_uninvited else []
+    grave += _describe_codes(facts, gettext)
+    grave += _describe_two_districts(facts, gettext)
+    grave += _describe_annulments(parts, phrasing)
+    grave += for_each(standing, _describe_restore)
+    grave += for_each(with_figures, _describe_disputes)
+
+    other = [] if has_uninvited else [invitations]
+    if is_set:
+        other += _describe_moves(publications, facts, gettext)
+    other += for_each(with_figures, _describe_late_changes)
+    other += _describe_member_changes(member_changes, gettext)
+    other += for_each(with_figures, _describe_paper)
+    other += for_each(standing, _describe_events)
+
+    caveats = list(dict.fromkeys(chain.from_iterable(map(_describe_secrecy, publications))))
+    if not all(publication.definition.by_hands for publication in publications):
+        if facts.code_count.total in _NEVER_COUNTED:
+            caveats.append(describe_total(facts.code_count, gettext))
+        caveats.append(describe_holders(facts.code_count, gettext))
+    return Conduct(gettext("How the vote was run"), grave, other, caveats)
+
+
+def _describe_invitations(facts: DeskFacts, phrasing: Phrasing) -> str:
+    gettext = phrasing.gettext
+    if not facts.is_from_desk:
+        return gettext(
+            "This copy does not say how many members were invited. The officers' certificate does."
+        )
+    if facts.invitations is None:
+        return gettext("The officers' desk does not know how many members were invited.")
+    return " ".join(_count_invitations(facts.invitations, phrasing))
+
+
+def _count_invitations(invitations: Invitations, phrasing: Phrasing) -> Iterator[str]:
+    gettext = phrasing.gettext
+    invited = invitations.mailed + invitations.printed
+    figures = {
+        "mailed": decimal(invitations.mailed, 0, gettext),
+        "printed": decimal(invitations.printed, 0, gettext),
+        "neither": decimal(invitations.neither, 0, gettext),
+        "total": decimal(invited + invitations.neither, 0, gettext),
+    }
+    sentence = gettext("The officers' desk reports that every member was invited.")
+    if invitations.neither:
+        sentence = gettext("The officers' desk reports members not invited: {neither} of {total}.")
+    yield sentence.format(**figures)
+    if invited:
+        yield gettext("By e-mail: {mailed}. By printed letter: {printed}.").format(**figures)
+    if invitations.last_first_us:
+        time = phrasing.format_time(invitations.last_first_us)
+        yield gettext("The last member was first invited on {time}.").format(time=time)
+
+
+def _describe_codes(facts: DeskFacts, gettext: Translate) -> Iterator[str]:
+    """Yield the codes that a hosted desk showed or redirected, or why it could not count them."""
+    count = facts.code_count
+    if count.total != 0 and count.total not in _NEVER_COUNTED:
+        recipients = [describe_recipient(recipient, gettext) for recipient in count.recipients]
+        yield " ".join([describe_total(count, gettext), *recipients])
+
+
+def _describe_two_districts(facts: DeskFacts, gettext: Translate) -> Iterator[str]:
+    if members := facts.in_two_districts:
+        singular = gettext("The officers' desk reports that 1 member could vote in two districts.")
+        plural = gettext("The officers' desk reports that {} members could vote in two districts.")
+        yield (singular if members == 1 else plural).format(members)
+
+
+def _describe_annulments(parts: Sequence[Part], phrasing: Phrasing) -> Iterator[str]:
+    """Yield a line for each part that was annulled after its count."""
+    for part in parts:
+        if part.annulment and part.annulment.was_counted:
+            sentences = [(part.label, [" ".join(part.annulment.describe_count(*phrasing))])]
+            yield from merge_sentences(sentences, phrasing.gettext, total=len(parts))
+
+
+def _only(publication: Publication, corrections: Corrections, phrasing: Phrasing) -> Iterator[str]:
+    """Yield the sentences on some of a publication's corrections."""
+    yield from describe_corrections(replace(publication, corrections=corrections), *phrasing)
+
+
+def _describe_restore(publication: Publication, phrasing: Phrasing) -> Iterator[str]:
+    restore = Corrections(restored_to_us=publication.corrections.restored_to_us)
+    return _only(publication, restore, phrasing)
+
+
+def _describe_disputes(publication: Publication, phrasing: Phrasing) -> Iterator[str]:
+    corrections = publication.corrections
+    disputes = Corrections(disputed=corrections.disputed, disputed_marks=corrections.disputed_marks)
+    return _only(publication, disputes, phrasing)
+
+
+def _describe_late_changes(publication: Publication, phrasing: Phrasing) -> Iterator[str]:
+    """Yield the latecomers and the replaced codes."""
+    corrections = publication.corrections
+    changes = Corrections(
+        added=corrections.added,
+        rekeyed=corrections.rekeyed,
+        may_be_blocked=corrections.may_be_blocked,
+    )
+    return _only(publication, changes, phrasing)
+
+
+def _describe_paper(publication: Publication, phrasing: Phrasing) -> Iterator[str]:
+    paper = publication.paper
+    if paper is None or not paper.marks:
+        return
+    if any(result.papers for result in publication.results):  # its figures have the absent papers
+        paper = replace(paper, marks=paper.ballots, uncounted=0)
+    yield " ".join(describe_paper(paper, phrasing.gettext))
+
+
+def _describe_events(publication: Publication, phrasing: Phrasing) -> Iterator[str]:
+    """Yield a changed end, the notices on the ballot, and secret ballots that did not count."""
+    corrections = publication.corrections
+    events = Corrections(
+        notices=corrections.notices,
+        extensions_us=corrections.extensions_us,
+        closed_early=corrections.closed_early,
+    )
+    yield from _only(publication, events, phrasing)
+    if publication.all_voted:
+        yield phrasing.gettext("Voting closed when everybody had voted.")
+    yield from publication.irregularities
+
+
+def _describe_secrecy(publication: Publication) -> Iterator[str]:
+    """Yield who held a secret ballot's keys, and that its result is final."""
+    yield from publication.about_sealed[1:2]
+    if publication.finality == "final":
+        yield publication.about_sealed[-1]
+
+
+def _describe_member_changes(changes: MemberChanges, gettext: Translate) -> Iterator[str]:
+    sentences = (
+        (gettext("Codes replaced: {}."), changes.replaced),
+        (gettext("Members added after the meeting began: {}."), changes.added),
+        (gettext("Members removed after the meeting began: {}."), changes.removed),
+        (gettext("Weights changed after the meeting began: {}."), changes.reweighted),
+    )
+    for sentence, count in sentences:
+        if count:
+            yield sentence.format(decimal(count, 0, gettext))
+
+
+def _count_latecomers(publications: Sequence[Publication]) -> int:
+    """Return the members who are known to have joined a set late, and not just changed districts.
+
+    A part that is for all groups has exactly those among its added members.
+    """
+    groups = {group for publication in publications for group in publication.definition.groups}
+    for publication in publications:
+        if len(publications) > 1 and groups == set(publication.definition.groups):
+            return publication.corrections.added
+    return 0
+
+
+def _describe_moves(
+    publications: Sequence[Publication], facts: DeskFacts, gettext: Translate
+) -> Iterator[str]:
+    """Yield a set's other added members. The nodes cannot tell whether they had a district."""
+    added = count_members(publications, lambda publication: publication.corrections.added)
+    others = added - _count_latecomers(publications) - facts.in_two_districts
+    if others <= 0:
+        return
+    sentences = [
+        gettext("Members who joined a district after the announcement: {}.").format(others)
+    ]
+    if not facts.is_from_desk:
+        sentences.append(
+            gettext("The officers' certificate says whether any could vote in two districts.")
+        )
+    yield " ".join(sentences)
+
+
+def _add_up(publications: Sequence[Publication]) -> Publication:
+    """Return one publication with the corrections and paper of a set. A member counts once."""
+
+    def total(count: Callable[[Publication], int]) -> int:
+        return count_members(publications, count)
+
+    def total_paper(count: Callable[[PaperCount], int]) -> int:
+        return total(lambda part: count(part.paper) if part.paper else 0)
+
+    knows_marks = all(part.corrections.disputed_marks is not None for part in publications)
+    corrections = Corrections(
+        added=_count_latecomers(publications),
+        rekeyed=total(lambda part: part.corrections.rekeyed),
+        may_be_blocked=True,
+        disputed=Headcount(
+            total(lambda part: part.corrections.disputed.voters),
+            total(lambda part: part.corrections.disputed.weight),
+        ),
+        disputed_marks=(
+            total(lambda part: part.corrections.disputed_marks or 0) if knows_marks else None
+        ),
+    )
+    paper = PaperCount(
+        ballots=total_paper(lambda paper: paper.ballots),
+        marks=total_paper(lambda paper: paper.marks),
+        late_marks=total_paper(lambda paper: paper.late_marks),
+        uncounted=total_paper(lambda paper: paper.uncounted),
+    )
+    return replace(publications[0], corrections=corrections, paper=paper)
