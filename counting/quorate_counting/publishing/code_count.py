@@ -93,7 +93,7 @@ def describe_total(count: CodeCount, gettext: Translate) -> str:
     return reasons[count.total]
 
 
-def describe_recipient(recipient: Recipient, gettext: Translate) -> str:
+def describe_recipient(recipient: Recipient, gettext: Translate, name: Translate = isolated) -> str:
     """Return which officer could get how many codes, and how."""
     sentences = {
         Way.LETTERS: gettext("Given to {officer} as letters or a mail merge: {count}."),
@@ -106,7 +106,7 @@ def describe_recipient(recipient: Recipient, gettext: Translate) -> str:
         Way.OFFICE_KEY: gettext("Given to {officer} with the office key: {count}."),
     }
     sentence = sentences[recipient.way]
-    return sentence.format(officer=isolated(recipient.officer), count=recipient.codes)
+    return sentence.format(officer=name(recipient.officer), count=recipient.codes)
 
 
 def describe_holders(count: CodeCount, gettext: Translate) -> str:

@@ -85,7 +85,7 @@ def describe_conduct(
     invitations = _describe_invitations(facts, phrasing)
     has_uninvited = facts.invitations is not None and facts.invitations.neither > 0
     grave = [invitations] if has_uninvited else []
-    grave += _describe_codes(facts, gettext)
+    grave += _describe_codes(facts, phrasing)
     grave += _describe_two_districts(facts, gettext)
     grave += _describe_annulments(parts, phrasing)
     grave += for_each(standing, _describe_restore)
@@ -138,11 +138,14 @@ def _count_invitations(invitations: Invitations, phrasing: Phrasing) -> Iterator
         yield gettext("The last member was first invited on {time}.").format(time=time)
 
 
-def _describe_codes(facts: DeskFacts, gettext: Translate) -> Iterator[str]:
+def _describe_codes(facts: DeskFacts, phrasing: Phrasing) -> Iterator[str]:
     """Yield the codes that a hosted desk showed or redirected, or why it could not count them."""
+    gettext = phrasing.gettext
     count = facts.code_count
     if count.total != 0 and count.total not in _NEVER_COUNTED:
-        recipients = [describe_recipient(recipient, gettext) for recipient in count.recipients]
+        recipients = [
+            describe_recipient(recipient, gettext, phrasing.name) for recipient in count.recipients
+        ]
         yield " ".join([describe_total(count, gettext), *recipients])
 
 
