@@ -8,8 +8,8 @@ Rule 3. The store is copied in one transaction. The copy has no derived table, n
         no invitation of an officer, and no trace of a deleted row.
 Rule 4. The file of a meeting or a plain election stays out. The cluster has its content, and a
         meeting's file may name a member who was erased.
-Rule 5. The copy's counts of disclosed codes get its time, since a restore loses what came later.
-        Its automatic mail is marked, since that may go out before a restore.
+Rule 5. The copy's counts of disclosed codes and its code logs get its time, since a restore loses
+        what came later. Its automatic mail is marked, since that may go out before a restore.
 """
 
 import json
@@ -43,8 +43,9 @@ def backup_files(folder: Path) -> Iterator[tuple[str, bytes]]:
         if codes := _read_codes(copy):
             yield CODES_FILE, codes
         _strip_copy(copy)
-        sql = "UPDATE code_counts SET backup_us = ? WHERE NOT backup_us"  # rule 5
-        copy.query(sql, (time.time_ns() // 1000,))
+        now_us = time.time_ns() // 1000  # rule 5
+        copy.query("UPDATE code_counts SET backup_us = ? WHERE NOT backup_us", (now_us,))
+        copy.query("UPDATE code_logs SET backup_us = ? WHERE NOT backup_us", (now_us,))
         copy.query("UPDATE mail_automatic SET is_restored = 1")
         if any(copy.query(f"SELECT 1 FROM {table.name} LIMIT 1") for table in TABLES):  # noqa: S608
             yield STORE_FILE, copy.content()

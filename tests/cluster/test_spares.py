@@ -117,7 +117,8 @@ def election_page(office, name):
 
 
 def close(office, name):
-    office.ada.post("/election/close", data={"name": name, "sure": "yes"}).raise_for_status()
+    form = {"name": name, "sure": "yes", "anyway": "yes"}  # nobody is invited
+    office.ada.post("/election/close", data=form).raise_for_status()
     eventually(lambda: "Count the votes" in election_page(office, name).text, "it has closed", 90)
 
 

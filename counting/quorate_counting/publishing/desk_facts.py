@@ -16,15 +16,26 @@ class Invitations(NamedTuple):
     Attributes:
         mailed: those whose invitation a mail server took, and did not return.
         printed: the others for whom a letter was printed.
-        neither: the rest.
+        neither: the rest, without the `exported`.
         last_first_us: when the last of them was first invited, in microseconds since 1970 UTC;
             0 if nobody was.
+        exported: those without mail or letter whose code was saved in a file, as for a mail merge.
+            The desk does not know whether it was sent. The four figures add up to all members.
+        has_sign_in: members could also get their link by signing in, and at least one did. So
+            those in `neither` may have had access all the same.
     """
 
     mailed: int
     printed: int
     neither: int
     last_first_us: int
+    exported: int = 0
+    has_sign_in: bool = False
+
+    @property
+    def members(self) -> int:
+        """The number of all members."""
+        return self.mailed + self.printed + self.exported + self.neither
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

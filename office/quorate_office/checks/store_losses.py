@@ -65,6 +65,13 @@ _LOST = {
         ),
     ),
     **dict.fromkeys(
+        ("code_logs", "code_log_rows"),
+        Message(
+            "the count of invited members could not be read; certificates may give no number",
+            code="lost-invitations",
+        ),
+    ),
+    **dict.fromkeys(
         ("member_sets", "set_members", "last_decision"),
         Message(
             "boards and committees may be missing or lack members; check them before the next vote",

@@ -15,6 +15,7 @@ from typing import Any
 
 from quorate_office.mail.deliveries import SingleKind
 from quorate_office.mail.queue import MailQueue
+from quorate_office.roll.code_log import keep_mailed
 from quorate_office.roll.credentials import CodeList
 from quorate_office.store.database import Store
 from quorate_office.store.documents import Documents
@@ -87,6 +88,7 @@ class StoredPeople:
             for path in sorted(self.files):
                 CodeList(path, live=True, store=store).erase(login, keeps_number=keeps_number)
             with store.transaction():
+                keep_mailed(store, queue.all_batch_ids(), [login])  # no count of invitations falls
                 for table in _TABLES_BY_PERSON:
                     condition, values = self._person_condition(store, table, login)
                     store.query(f"DELETE FROM {table.name} WHERE {condition}", values)

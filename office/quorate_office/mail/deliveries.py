@@ -11,7 +11,7 @@ from collections.abc import Iterable, Sequence
 from enum import StrEnum
 from typing import Any, NamedTuple
 
-from quorate_office.store.schema.mail import CATEGORIES
+from quorate_office.store.schema.mail import CATEGORIES, KINDS_WITH_CODE
 
 
 class Kind(StrEnum):
@@ -33,7 +33,7 @@ class Kind(StrEnum):
     @property
     def has_code(self) -> bool:
         """Whether the mail lets its reader vote."""
-        return self not in {Kind.NOTICE, Kind.RESULTS, Kind.CANCELLATION}
+        return self in KINDS_WITH_CODE
 
 
 class SingleKind(StrEnum):

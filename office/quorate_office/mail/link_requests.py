@@ -29,10 +29,13 @@ from quorate_office.mail.ledger import TRANSIENT
 from quorate_office.mail.mailer import Mailer
 from quorate_office.mail.message import Mail
 from quorate_office.mail.pacing import for_mailings
+from quorate_office.mail.planning import failed_addresses
 from quorate_office.mail.queue import DAY_S, Kind, MailQueue, new_token
 from quorate_office.mail.runs import Runs
 from quorate_office.mail.singles import is_dispatched
 from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.roll.code_log import Channel, log_sent
+from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.credentials import open_codes
 from quorate_office.store.database import Store
 from quorate_office.votes.lookup import under_way
@@ -207,10 +210,19 @@ class _Turn:
             if not owed:
                 continue
             self._check_room()
-            for login, mail in self._mails(election.name, owed):
-                if not self._send(request, election.name, login, mail):
+            for letter, mail in self._mails(election.name, owed):
+                if self._send(request, election.name, letter.name, mail):
+                    self._log_as_invitation(election.name, letter)
+                else:
                     has_failed = True
         sharing.retrying(partial(self._close, request, has_failed=has_failed))
+
+    def _log_as_invitation(self, election: str, letter: Letter) -> None:
+        """Log a mail, unless its address is known to fail: this mail's bounce would go unseen."""
+        batches = self._queue.batch_ids(election)
+        earlier = self._queue.troubled_deliveries(batches, [letter.name])
+        if (letter.name, letter.email) not in failed_addresses(earlier):
+            log_sent(self._store, election, Channel.MAILED, [letter])
 
     def _is_inviting(self, election: Vote) -> bool:
         """Return whether an election is open, or the officers have already sent invitations."""
@@ -228,7 +240,7 @@ class _Turn:
         [(mails_today, same_or_recent)] = self._store.query(sql, values)
         return mails_today < MEMBER_MAILS_PER_DAY and not same_or_recent
 
-    def _mails(self, election: str, logins: Sequence[str]) -> Iterator[tuple[str, Mail]]:
+    def _mails(self, election: str, logins: Sequence[str]) -> Iterator[tuple[Letter, Mail]]:
         try:
             yield from self._mailer.requested_invitations(self._client, election, logins)
         except TRANSIENT:

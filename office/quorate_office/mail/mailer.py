@@ -265,7 +265,7 @@ class Mailer(Carrier, Reminders, Tracking):
 
     def requested_invitations(
         self, client: Client, name: str, logins: Collection[str]
-    ) -> Iterator[tuple[str, Mail]]:
+    ) -> Iterator[tuple[Letter, Mail]]:
         """Yield each voter's invitation for `send_one`, as asked for at the portal."""
         subject, book = self._subject(client, Request(name))
         words = self.words(name, Kind.INVITATION)
@@ -276,7 +276,7 @@ class Mailer(Carrier, Reminders, Tracking):
                 mail = composer.compose(
                     letter, letter.email, addressee=addressee, is_requested=True
                 )
-                yield letter.name, mail
+                yield letter, mail
 
     def send_test(self, address: str = "", plan: Plan | None = None) -> str:
         """Send a plan's preview, or else a mail that tests the account. Returns the address.

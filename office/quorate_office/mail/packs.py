@@ -23,6 +23,7 @@ from struct import Struct
 from typing import NamedTuple
 
 from quorate_office.mail.deliveries import Delivery, State
+from quorate_office.roll.code_log import keep_mailed
 from quorate_office.store.database import Store
 from quorate_office.store.locks import retrying
 from quorate_office.store.schema.mail import (
@@ -229,6 +230,7 @@ class Packs:
             for mails_of_day in mails_by_day.values():
                 for start in range(0, len(mails_of_day), ENTRIES_PER_PACK):
                     self._insert(batch, state, mails_of_day[start : start + ENTRIES_PER_PACK])
+            keep_mailed(self._store, [batch], [mail.voter for mail in mails.values()])
             delete = f"DELETE FROM mail_deliveries WHERE rowid {_IN_LIST}"
             database.execute(delete, (json.dumps(list(mails)),))
         return len(mails)

@@ -1,7 +1,6 @@
 """The rules by which `planner` decides who still has to get a mail. They need no I/O."""
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from hashlib import sha256
 
 from quorate_client.errors import LocalError
 from quorate_office.mail.packs import short_code_hash
@@ -16,6 +15,7 @@ from quorate_office.mail.queue import (
     new_token,
 )
 from quorate_office.organisation.mail_account import parse_email
+from quorate_office.roll.code_log import code_id
 from quorate_office.roll.codes_file import Letter
 
 REMINDER_GAP_S = 12 * 3600
@@ -38,6 +38,8 @@ def is_up_to_date(delivery: Delivery, letter: Letter, kind: Kind) -> bool:
     """Return whether a delivery has the voter's present address and code, and is not outdated."""
     if delivery.state == State.OUTDATED:
         return False
+    if not letter.code and not delivery.code_hash:  # earlier releases kept none for own keys
+        return delivery.address == letter.email
     code_hash = _code_hash(letter, kind)
     if delivery.is_packed:
         code_hash = short_code_hash(code_hash)
@@ -134,6 +136,6 @@ def first_state(address: str) -> tuple[State, str]:
 
 def _code_hash(letter: Letter, kind: Kind) -> str:
     """Return a short hash that shows when a mail's code has changed, or "" if it has none."""
-    if not (kind.has_code and letter.code):
+    if not kind.has_code or not (letter.code or letter.salt):
         return ""
-    return sha256(b"quorate/mail/1\0" + letter.code.encode()).hexdigest()[:12]
+    return code_id(letter.code, letter.salt).hex()

@@ -18,6 +18,7 @@ from quorate_office.mail.mailings import Mailings
 from quorate_office.mail.meeting_mail import MeetingMail
 from quorate_office.mail.packs import Packs
 from quorate_office.mail.queue import Batch, Kind, State
+from quorate_office.roll.code_log import Channel, log_sent_ids
 from quorate_office.store.database import Store
 from quorate_office.store.locks import retrying
 from quorate_office.store.schema.mail import CATEGORY_OF
@@ -39,21 +40,29 @@ The last parameter leaves out those who have an account to sign in with.
 
 
 class Printed(NamedTuple):
-    """Letters for an election or a meeting, by login id. `identity` is as in `identity_of`."""
+    """Letters for an election or a meeting, by login id. `identity` is as in `identity_of`.
+
+    `code_ids` has those of their codes, for `roll.code_log`.
+    """
 
     election: str
     identity: str
     logins: Collection[str]
     kind: Kind = Kind.INVITATION
     meeting: MeetingMail | None = None
+    code_ids: Collection[bytes] = ()
 
-    def save(self, folder: Path) -> None:
-        """Add them to those that were printed before. Raises LocalError."""
+    def save(self, folder: Path, channel: Channel = Channel.PRINTED) -> None:
+        """Add them to those that were printed before. Raises LocalError.
+
+        The `channel` of a table for a mail merge is EXPORTED.
+        """
         with Store(folder, create=True) as store:
-            retrying(partial(self._save, store))
+            retrying(partial(self._save, store, channel))
 
-    def _save(self, store: Store) -> None:
+    def _save(self, store: Store, channel: Channel) -> None:
         with store.transaction() as database:
+            log_sent_ids(store, self.election, channel, self.code_ids)
             sql = "SELECT number FROM json_each(?) CROSS JOIN members ON login = value"
             rows = store.query(sql, (json.dumps(list(self.logins)),))
             new_numbers = {number for (number,) in rows}

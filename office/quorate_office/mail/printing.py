@@ -39,6 +39,7 @@ from quorate_office.network.lan import lan_url
 from quorate_office.organisation.mail_account import check_line, checking
 from quorate_office.organisation.operator_site import operator_sites
 from quorate_office.organisation.settings import MAX_NAME_CHARS, Organisation, change_settings
+from quorate_office.roll.code_log import Channel, code_id, log_sent_ids
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
@@ -172,6 +173,10 @@ class Letters:
                 serial += 1
                 folder = codes.path.with_name(f"{stem}-{serial}")
             write_folder(folder, {PAGES_FILE: self.pages(), TABLE_FILE: self.table()})
+        if self.printed:  # the officer can use the files without the desk
+            log_sent_ids(
+                codes.store, self.printed.election, Channel.EXPORTED, self.printed.code_ids
+            )
         return folder
 
     def remember_sender(self, folder: Path) -> None:
@@ -257,7 +262,12 @@ def prepare_letters(client: Client | None, codes: CodeList, order: Order) -> Let
     )
     mailing = with_portal(with_servers(mailing), folder)
     logins = [letter.name for letter in recipients.letters]
-    printed = Printed(name, identity, logins, order.kind, meeting) if name and identity else None
+    printed = None
+    if election and identity:
+        has_codes = order.kind.has_code and not election.has_ended
+        with_code = recipients.letters if has_codes else ()
+        code_ids = [code_id(letter.code, letter.salt) for letter in with_code]
+        printed = Printed(election.name, identity, logins, order.kind, meeting, code_ids)
     languages: dict[str, str] = {}
     if has_languages(codes):
         languages = {login: language_of(codes, login) or order.language for login in logins}

@@ -44,6 +44,7 @@ from quorate_office.mail.deliveries import (
 )
 from quorate_office.mail.packs import ENTRIES_PER_PACK, HAS_PACKABLE, PACKED_STATES, Packs
 from quorate_office.organisation.mail_account import KEPT_HANDOVERS
+from quorate_office.roll.code_log import keep_mailed
 from quorate_office.store.database import Store
 from quorate_office.store.locks import retrying
 from quorate_office.store.replication.connection import connection_of
@@ -368,6 +369,9 @@ class MailQueue:
             if kind == Kind.REMINDER:
                 delete = "DELETE FROM mail_reminders WHERE election = ? AND due <= ?"
                 database.execute(delete, (election, now))
+            # A mail that only gets a corrected name stays in the queue, and can still come back.
+            replaced = [mail.voter for mail in changed if mail.state != State.SENT]
+            keep_mailed(self.store, [batch], [*removed_voters, *replaced])
             database.executemany(
                 "DELETE FROM mail_deliveries WHERE batch = ? AND voter = ?",
                 ((batch, voter) for voter in removed_voters),
@@ -581,6 +585,7 @@ class MailQueue:
         """Erase all about an election, including the addresses. Return whether there was any."""
         erased = 0
         with self.store.transaction() as database:
+            keep_mailed(self.store, self.batch_ids(election))
             runs = "SELECT id FROM mail_runs WHERE election = ?"
             database.execute(f"DELETE FROM mail_resends WHERE run IN ({runs})", (election,))
             for table in _ELECTION_TABLES:

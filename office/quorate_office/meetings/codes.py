@@ -28,15 +28,18 @@ from quorate_client import (
 )
 from quorate_client.errors import local_error
 from quorate_common.messages import Message
+from quorate_counting.definition import ELECTION_CODES
 from quorate_office.elections import corrections
 from quorate_office.elections.corrections import NewCode
 from quorate_office.meetings.proxy_requests import follow_meeting
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.results.code_count import begin_count
+from quorate_office.roll import code_log
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.electorates.announced import Electorate, Replaced
 from quorate_office.roll.electorates.secret import delete_secrets, make_secret
+from quorate_office.roll.electorates.writing import is_written
 from quorate_office.roll.shares.units import with_unit_of
 from quorate_office.votes.vote import Vote
 from quorate_record.meetings import MeetingTerms
@@ -57,9 +60,13 @@ def creating(client: Client, codes: CodeList | None, terms: MeetingTerms) -> Gen
         )
     make_secret(codes, terms.meeting_id)
     begin_count(client, codes, terms.meeting_id, terms.codes)
+    if terms.codes == ELECTION_CODES and not is_written(client, terms.meeting_id):
+        code_log.begin_log(client, codes.store, terms.meeting_id, issues=())
     try:
         yield
     except (MeetingRefused, InvalidRequest):
+        if not is_written(client, terms.meeting_id):
+            code_log.drop_log(codes.store, terms.meeting_id)
         delete_secrets(codes, [terms.meeting_id])
         raise
 

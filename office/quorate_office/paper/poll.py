@@ -28,11 +28,12 @@ from quorate_office.mail.participation import marked_for_paper
 from quorate_office.organisation.settings import Organisation
 from quorate_office.printing.templates import grade_names
 from quorate_office.refusal import Refused
-from quorate_office.results.tellers import cluster_id, register_paper, subject_of, subject_of_set
+from quorate_office.results.tellers import register_paper, subject_of, subject_of_set
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.electorates.secret import require_secret
 from quorate_office.roll.roll_copy import in_pages
 from quorate_office.store.database import Store
+from quorate_office.votes.cluster_id import cluster_id
 from quorate_office.votes.lookup import look_up, read_details, read_sealed
 from quorate_office.votes.steps import require_announced
 from quorate_office.votes.vote import Vote

@@ -27,7 +27,6 @@ from quorate_office.accounts.disclosures import (
     record_disclosure,
 )
 from quorate_office.accounts.store import AccountStore
-from quorate_office.results.tellers import cluster_id
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.electorates.announced import Electorate
@@ -35,6 +34,7 @@ from quorate_office.roll.electorates.sets import find_electorate, whole_electora
 from quorate_office.roll.roll_copy import in_pages
 from quorate_office.store.database import Store
 from quorate_office.store.locks import retrying
+from quorate_office.votes.cluster_id import cluster_id
 from quorate_proto.signing.electorate import OWN_KEYS
 from quorate_proto.v1.election_pb2 import Election
 
@@ -131,14 +131,16 @@ def count_at_desk(client: Client, folder: Path, name: str, *, is_hosted: bool) -
     if not is_hosted:
         return Disclosed(CodeCount(total=NoCount.OWN_COMPUTER), {})
     election = client.get_election(name, as_officer=True)
-    if _has_lasting_codes(client, election):
-        return Disclosed(CodeCount(total=NoCount.LASTING_CODES), {})
     with Store(folder, create=False) as store:
-        sql = "SELECT cluster, began_us, backup_us FROM code_counts WHERE electorate = ?"
-        starts = store.query(sql, (election.electorate,))
-        if not starts:
-            return Disclosed(CodeCount(total=NoCount.NOT_KEPT), {})
-        return _count(client, store, election, _Start(*starts[0]))
+        return _count(client, store, [election], election.turnout.eligible)
+
+
+def count_codes(client: Client, store: Store, parts: Sequence[Election], members: int) -> CodeCount:
+    """Return one count for some parts that have so many members. Raises NotFound and LocalError."""
+    # A command, or a desk that shares the office, has the hosted desk's count too.
+    if not store.query("SELECT 1 FROM code_counts LIMIT 1") and not _is_hosted(store.folder):
+        return CodeCount(total=NoCount.OWN_COMPUTER)
+    return _count(client, store, parts, members).code_count
 
 
 def _has_lasting_codes(client: Client, election: Election) -> bool:
@@ -162,41 +164,61 @@ def count_in_folder(client: Client, folder: Path, name: str) -> CodeCount:
         return NO_DESK
 
 
-def _count(client: Client, store: Store, election: Election, start: _Start) -> Disclosed:
-    if _may_be_cut_short(client, election, start):
-        return Disclosed(CodeCount(total=NoCount.RESTORED, is_hosted=True), {})
-    rows = _read_rows(store, election, start)
-    redirected = {number for row in rows if row.is_redirection for number in row.numbers or ()}
-    outsiders = _outsiders(client, store, election, redirected)
-
+def _count(client: Client, store: Store, parts: Sequence[Election], members: int) -> Disclosed:
     numbers_of = defaultdict[tuple[Way, str], set[int]](set)
     have_all = set[tuple[Way, str]]()
-    for way, officer, numbers, is_redirection in rows:
-        if numbers is None:
-            have_all.add((way, officer))
-        numbers_of[way, officer] |= set(numbers or ()) - (outsiders if is_redirection else set())
+    for part in parts:
+        start = _read_start(client, store, part)
+        if isinstance(start, NoCount):
+            return Disclosed(CodeCount(total=start, is_hosted=start == NoCount.RESTORED), {})
+        rows = _read_rows(store, part, start)
+        redirected = {number for row in rows if row.is_redirection for number in row.numbers or ()}
+        outsiders = _outsiders(client, store, part, redirected)
+        for way, officer, numbers, is_redirection in rows:
+            if numbers is None:
+                have_all.add((way, officer))
+            left_out = outsiders if is_redirection else set[int]()
+            numbers_of[way, officer] |= set(numbers or ()) - left_out
     total = len(set[int]().union(*numbers_of.values()))
     if have_all:
-        total = max(total, election.turnout.eligible)
+        total = max(total, members)
 
     names = dict[Recipient, list[str]]()
-    for (way, officer), members in numbers_of.items():
+    for (way, officer), own_numbers in numbers_of.items():
         if (way, officer) in have_all:
             names[Recipient(way, officer, total)] = []
-        elif members:
-            names[Recipient(way, officer, len(members))] = _names_of(store, members)
+        elif own_numbers:
+            names[Recipient(way, officer, len(own_numbers))] = _names_of(store, own_numbers)
     return Disclosed(CodeCount(total=total, recipients=tuple(names), is_hosted=True), names)
 
 
-def _may_be_cut_short(client: Client, election: Election, start: _Start) -> bool:
-    """Return whether the store or the cluster is from a backup made before voting had ended."""
-    if 0 < start.backup_us < election.end_time.ToMicroseconds():
+def _read_start(client: Client, store: Store, election: Election) -> _Start | NoCount:
+    """Return when an election's count began, or why it is not complete (rule 1)."""
+    if _has_lasting_codes(client, election):
+        return NoCount.LASTING_CODES
+    sql = "SELECT cluster, began_us, backup_us FROM code_counts WHERE electorate = ?"
+    starts = store.query(sql, (election.electorate,))
+    if not starts:
+        return NoCount.NOT_KEPT
+    start = _Start(*starts[0])
+    if may_be_cut_short(client, election, start.cluster, start.backup_us):
+        return NoCount.RESTORED
+    return start
+
+
+def may_be_cut_short(client: Client, election: Election, cluster: str, backup_us: int) -> bool:
+    """Return whether the store or the cluster is from a backup made before voting had ended.
+
+    `cluster` is the cluster's id when the count began, and `backup_us` the time of the store's
+    backup, or 0.
+    """
+    if 0 < backup_us < election.end_time.ToMicroseconds():
         return True
     if election.HasField("restore"):
         return True
     # A restore does not mark a vote that opens after it, though its codes may be older.
     may_open_later = election.meeting or (election.HasField("open_time") and not election.sealed)
-    return bool(may_open_later) and cluster_id(client) != start.cluster
+    return bool(may_open_later) and cluster_id(client) != cluster
 
 
 def _read_rows(store: Store, election: Election, start: _Start) -> list[_Row]:

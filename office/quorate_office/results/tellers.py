@@ -11,12 +11,11 @@ from quorate_client import Client
 from quorate_office.roll.credentials import CodeList
 from quorate_office.store.database import Store
 from quorate_office.store.locks import retrying
+from quorate_office.votes.cluster_id import cluster_id
 from quorate_office.votes.vote import Vote
 from quorate_proto.v1.election_pb2 import Election
 
 _SUBJECT_BYTES = 16
-_AFTER_ALL_RECORDS = 2**63
-"""No revision of the cluster's store is higher, so a read from here returns only the header."""
 
 
 def subject_of(election: Election) -> bytes:
@@ -28,11 +27,6 @@ def subject_of(election: Election) -> bytes:
 def subject_of_set(whole: Vote) -> bytes:
     """Like `subject_of`, for a set."""
     return sha256(whole.identity + whole.name.encode()).digest()[:_SUBJECT_BYTES]
-
-
-def cluster_id(client: Client) -> str:
-    """Return the cluster's id, which changes with a restore."""
-    return client.read_records(_AFTER_ALL_RECORDS).cluster_id
 
 
 def register_paper(client: Client, codes: CodeList, election: Election) -> None:

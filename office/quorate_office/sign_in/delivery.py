@@ -25,6 +25,7 @@ from quorate_client import Client, LocalError, NotFound, QuorateError, Untrusted
 from quorate_client.errors import local_error
 from quorate_counting.definition import MEMBERS
 from quorate_office.roll.cards import unended_meetings
+from quorate_office.roll.code_log import log_sign_in
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.credentials import CODES_FILE, CodeList, open_codes
 from quorate_office.roll.electorates.announced import open_electorates
@@ -262,6 +263,9 @@ def _deliver(codes: CodeList, target: Target, sign_in: _SignIn) -> Delivery:
     with suppress(LocalError):  # the member gets the link all the same
         for name in {target.name, *(other.name for other, _ in letters)}:
             attempts.settle_attempt(codes.store, sign_in.identity, name)
+        for other, _ in letters:
+            if other.electorate and not other.has_ended:
+                log_sign_in(codes.store, [part.id for part in other.electorate.parts])
     if not letters:
         return Delivery(refusal=_why_no_link(sign_in))
     return Delivery(_compose_link(letters, is_for_all=target.name == ALL))

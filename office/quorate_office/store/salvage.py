@@ -25,6 +25,7 @@ from quorate_office.store.schema import (
     TABLES,
     create_tables,
     electorates,
+    invitations,
     mail,
     members,
     replica,
@@ -94,6 +95,9 @@ def salvage(folder: Path) -> None:
         counted = (electorates.DISCLOSURES, electorates.RENUMBERINGS)
         if any(Loss(table.name) in lost for table in counted):  # better no count than one too low
             new.execute("DELETE FROM code_counts")
+        logged = (invitations.CODE_LOG_ROWS.name, mail.BATCHES.name, mail.DELIVERIES.name)
+        if any(loss.subject in logged for loss in lost):  # nor may a member seem uninvited
+            new.execute("DELETE FROM code_logs")
         if (folder / KEY_FILE).exists():  # the cluster has all that matters, and replaces the rest
             new.execute("INSERT OR IGNORE INTO office_head VALUES (1, ?, true)", (Head().written,))
             lost = []

@@ -168,7 +168,8 @@ class HostedOffice(ExitStack):
         return {"credential": self.ada.passkey.get(options)}
 
     def close_election(self, name):
-        self.ada.post("/election/close", data={"name": name, "sure": "yes"}).raise_for_status()
+        form = {"name": name, "sure": "yes", "anyway": "yes"}  # nobody is invited
+        self.ada.post("/election/close", data=form).raise_for_status()
 
         def has_certificate():
             self.ada.post("/election/publish", data={"name": name, "sure": "yes"})

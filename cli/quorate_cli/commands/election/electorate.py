@@ -153,6 +153,7 @@ def codes_(
         electorate = corrections.require_electorate(client, load_codes(codes), vote)
         letters = electorate.letters()
     write_output(output, export.format_codes(letters, weight_unit(electorate.codes)))
+    export.log_export(electorate.codes, vote, letters)
     _print_written(settings, election, output, len(letters))
 
 

@@ -50,6 +50,7 @@ from quorate_client import (
 from quorate_office.elections import manage
 from quorate_office.elections.closing import doubt_about_closing, paper_deadline_after_closing
 from quorate_office.elections.status import read_status
+from quorate_office.elections.uninvited import count_uninvited
 from quorate_office.refusal import describe_awaited_paper
 from quorate_office.votes.lookup import look_up, read_details
 from quorate_office.votes.vote import Vote
@@ -144,7 +145,8 @@ def close(
 ) -> None:
     """End an election early.
 
-    For the registrar. The election's file must have set close_by_hand.
+    For the registrar. The election's file must have set close_by_hand. If this folder knows of
+    members who have not been invited, it asks again.
 
     Example: quorate election close board
     """
@@ -156,6 +158,8 @@ def close(
                 console.warn(*doubt.messages)
             _note_paper_deadline(client, vote)
         confirm(f"End {name} now? Nobody can vote afterwards.", yes=yes or repeated_id is not None)
+        if repeated_id is None:
+            _confirm_despite_uninvited(client, vote, yes=yes)
         is_confirmed = yes or repeated_id is None  # a repeat was not asked
         with interrupt_hint(settings.election_command("show", name)):
             result = manage.close(
@@ -172,6 +176,17 @@ def close(
                 lines.append(f"next: {describe_awaited_paper(closed.paper)}")
                 document["paper_deadline"] = format_iso(closed.paper.deadline.ToDatetime(UTC))
     console.print_result(document, *lines, as_json=settings.json)
+
+
+def _confirm_despite_uninvited(client: Client, vote: Vote, *, yes: bool) -> None:
+    uninvited = count_uninvited(client, Path(), vote)
+    if uninvited:
+        members = "1 member has" if uninvited == 1 else f"{uninvited} members have"
+        console.warn(
+            f"{members} not been invited, by e-mail or by letter; "
+            "see `quorate mail invite` and `quorate letters`"
+        )
+        confirm(f"End {vote.name} anyway?", yes=yes)
 
 
 def _note_paper_deadline(client: Client, vote: Vote) -> None:

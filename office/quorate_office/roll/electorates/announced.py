@@ -28,6 +28,7 @@ from quorate_client.errors import local_error
 from quorate_client.sealed.definition import added_voters, replay_roll
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES
 from quorate_counting.display import quoted
+from quorate_office.roll import code_log
 from quorate_office.roll.cards import end_proxies_in
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.credentials import CodeList
@@ -457,7 +458,11 @@ class Electorate:
             return Synced([], [])
         candidates = self.rules.candidates(self.client, self.codes)
         wanted = {candidate.voter.number: candidate for candidate in candidates}
+        logged = code_log.with_code(code_log.read_issues(self.codes.store, self.id))
         entries = {entry.number: entry for entry in self.entries()}
+        # A removal from the roll takes a member out of its meetings without this folder.
+        departed = logged.keys() - {code_log.member_id(entry.salt) for entry in entries.values()}
+        self._log((member, code_log.NO_CODE) for member in sorted(departed))
         new = [wanted[number] for number in sorted(wanted) if number not in entries]
 
         waiting = self._change_or_remove(entries, wanted)
@@ -501,6 +506,7 @@ class Electorate:
         applied = self._submit(changes)
         removed = {change.act.number for change in applied if isinstance(change.act, Remove)}
         if removed:
+            self._log(code_log.withdrawal(entries[number].salt) for number in removed)
             end_proxies_in(self.client, self.name, removed)
         return [change.name for change in changes[len(applied) :]]
 
@@ -515,7 +521,12 @@ class Electorate:
                 group = ever_added[voter.number][0]
                 change = Change(voter.number, group, voter.weight or 1)
                 changes.append(RollChange(change, voter.name))
-        return [change.name for change in self._submit(changes)]
+        returned = [change.name for change in self._submit(changes)]
+        if returned and self.kind == ELECTION_CODES:
+            with suppress(LocalError):  # a folder without the secret has no log either
+                letters = self.letters(returned)
+                self._log(code_log.issue(bytes.fromhex(back.salt), back.code) for back in letters)
+        return returned
 
     def _submit(self, changes: list[RollChange]) -> list[RollChange]:
         """Submit changes that have no details, and return those before the first refusal."""
@@ -533,8 +544,17 @@ class Electorate:
     def add(self, candidates: list[Candidate]) -> RollChanged:
         """Submit entries for these candidates, without the checks of `admit`."""
         cluster = self.client.get_roll_head().cluster
-        additions = self.rules.additions(candidates, self._secret_if_needed(), cluster)
-        return self.client.change_electorate(self.id, additions)
+        settled = self.rules.with_codes(candidates, self._secret_if_needed())
+        result = self.client.change_electorate(self.id, self.rules.additions(settled, cluster))
+        if result.outcome != _DONE:  # the cluster may have taken some
+            salts = {entry.salt for entry in self.entries(added.voter.name for added in settled)}
+            settled = [candidate for candidate in settled if candidate.salt in salts]
+        self._log(candidate.issue for candidate in settled)
+        return result
+
+    def _log(self, issues: Iterable[code_log.Issue]) -> None:
+        if self.kind == ELECTION_CODES:
+            code_log.log_issues(self.codes.store, self.id, issues)
 
     def _next_code(self, entry: Voter, secret: bytes, cluster: bytes) -> Replaced:
         code = derive_code(secret, entry.salt, self.code_version(entry) + 1)
@@ -565,6 +585,10 @@ class Electorate:
         # A refusal does not matter if another officer has made the same change meanwhile.
         if result.outcome != _DONE and self.entry(entry.name).public_key != login_key:
             raise refusal(result)
+        if entry.group != GUEST:
+            self._log(
+                [code_log.issue(entry.salt, code) if code else code_log.withdrawal(entry.salt)]
+            )
         return Replaced.REPLACED
 
     def _card_versions(self, holder: int) -> dict[int, int]:

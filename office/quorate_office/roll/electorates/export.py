@@ -3,11 +3,16 @@
 import csv
 import io
 from collections.abc import Iterable, Sequence
+from contextlib import suppress
 from urllib.parse import quote
 
+from quorate_client import LocalError
 from quorate_counting.shares import WeightUnit
+from quorate_office.roll.code_log import Channel, log_sent
 from quorate_office.roll.codes_file import Letter
+from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_table import escape_formulas, format_roll_number
+from quorate_office.votes.vote import Vote
 from quorate_proto.signing.codes import format_code
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.roll_pb2 import Voter
@@ -32,6 +37,13 @@ def format_codes(letters: Iterable[Letter], unit: WeightUnit) -> bytes:
         for letter in letters
     ]
     return _format_csv(header, rows, unit)
+
+
+def log_export(codes: CodeList, vote: Vote, letters: Iterable[Letter]) -> None:
+    """Log that the officer has a file with these codes, and may invite members by other means."""
+    if vote.with_siblings.is_running or vote.meeting:
+        with suppress(LocalError):  # a read-only folder still gives codes
+            log_sent(codes.store, vote.whole, Channel.EXPORTED, letters)
 
 
 def format_for_auditors(entries: Iterable[Voter], unit: WeightUnit) -> bytes:

@@ -29,6 +29,7 @@ from quorate_client.errors import local_error
 from quorate_common.messages import Message
 from quorate_counting.definition import ELECTION_CODES
 from quorate_office.refusal import Refused
+from quorate_office.roll import code_log
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.credentials import END_OF_NUMBERS, FIRST_NUMBER, CodeList
 from quorate_office.roll.directory import Directory
@@ -65,6 +66,11 @@ class Candidate(NamedTuple):
         code = letter.code if letter and state == CodeState.VALID else ""
         has_own_keys = state == CodeState.NOT_NEEDED and bool(voter.number)
         return cls(voter, code, has_own_keys)
+
+    @property
+    def issue(self) -> code_log.Issue:
+        """What the log gets about their entry, once `Rules.with_codes` has settled it."""
+        return code_log.issue(self.salt, self.election_code)
 
 
 def candidates_among(client: Client, codes: CodeList, logins: Collection[str]) -> list[Candidate]:
@@ -138,27 +144,34 @@ class Rules:
             if self.takes(voter)
         ]
 
-    def additions(
-        self, candidates: Sequence[Candidate], secret: bytes, cluster: bytes
-    ) -> Iterator[EntryChange]:
-        """Yield the changes that add these voters, in the order of their entries' numbers."""
+    def with_codes(self, candidates: Iterable[Candidate], secret: bytes) -> list[Candidate]:
+        """Give each candidate a salt, and an election code unless their entry keeps their keys."""
+        settled = list[Candidate]()
+        for candidate in candidates:
+            salt = candidate.salt or token_bytes(SALT_BYTES)
+            # A voter who was registered one by one has a key file, but no key for secret ballots.
+            keeps_keys = candidate.has_own_keys or not (candidate.voter.number or self.is_sealed)
+            code = ""
+            if self.kind == ELECTION_CODES and not keeps_keys:
+                code = candidate.election_code or derive_code(secret, salt, version=1)
+            settled.append(candidate._replace(salt=salt, election_code=code))
+        return settled
+
+    def additions(self, candidates: Sequence[Candidate], cluster: bytes) -> Iterator[EntryChange]:
+        """Yield the changes that add candidates `with_codes`, in the order of their numbers."""
         if self.is_meeting:  # its entries keep the roll's numbers
             numbers = [candidate.voter.number for candidate in candidates]
         else:
             numbers = _draw_numbers(len(candidates))
         for number, candidate in sorted(zip(numbers, candidates, strict=True), key=itemgetter(0)):
-            yield self._addition(number, candidate, secret, cluster)
+            yield self._addition(number, candidate, cluster)
 
-    def _addition(
-        self, number: int, candidate: Candidate, secret: bytes, cluster: bytes
-    ) -> EntryChange:
+    def _addition(self, number: int, candidate: Candidate, cluster: bytes) -> EntryChange:
         voter = candidate.voter
-        salt = candidate.salt or token_bytes(SALT_BYTES)
-        # A voter who was registered one by one has a key file, but no key for secret ballots.
-        keeps_keys = candidate.has_own_keys or not (voter.number or self.is_sealed)
-        if self.kind == ELECTION_CODES and not keeps_keys:
+        salt = candidate.salt
+        if candidate.election_code:
             group = MEMBER
-            code = candidate.election_code or derive_code(secret, salt, version=1)
+            code = candidate.election_code
             keys = self.keys_of(voter.name, code, cluster)
         else:
             group = MEMBER if voter.number and not candidate.has_own_keys else OWN_KEYS
@@ -220,11 +233,15 @@ def write(  # noqa: PLR0913, PLR0917 - an electorate's rules and voters
             progress(written, len(candidates))
 
     report(0)
-    changes = rules.additions(candidates, make_secret(codes, electorate_id), head.cluster)
+    settled = rules.with_codes(candidates, make_secret(codes, electorate_id))
+    changes = rules.additions(settled, head.cluster)
     result = client.change_electorate(electorate_id, changes, progress=report)
     if result.outcome != PutRollBatchOutcome.DONE:
         client.drop_electorate(electorate_id)
         raise refusal(result)
+    if rules.kind == ELECTION_CODES:
+        issues = [candidate.issue for candidate in settled]
+        code_log.begin_log(client, codes.store, electorate_id, issues)
     head = client.get_roll_head(electorate=electorate_id)
     return Head(head.rows, head.root)
 
@@ -235,6 +252,7 @@ def abandon(client: Client, codes: CodeList, electorate_id: bytes) -> bool:
         client.drop_electorate(electorate_id)
         if is_written(client, electorate_id):
             return False
+    code_log.drop_log(codes.store, electorate_id)
     delete_secrets(codes, [electorate_id])
     return True
 

@@ -21,6 +21,8 @@ RELEASED_QUEUE = "mail/queue.sqlite"
 RELEASED_RUNS = "mail/running.json"
 DELIVERY_COLUMNS = "voter, name, address, code_hash, token, state, reply, attempts, changed"
 NOTE_RUN = "REPLACE INTO mail_runs (election, kind) VALUES (?, ?)"
+KINDS_WITH_CODE = ("invitation", "reminder", "extension", "restore", "correction")
+"""The kinds of mail that let their reader vote."""
 PACK_ENTRY_BYTES = 10
 PACK_NUMBER_BYTES = 5  # an import gives numbers of twelve digits
 HAS_PACKABLE_NUMBER = f"+number BETWEEN 1 AND {256**PACK_NUMBER_BYTES - 1}"

@@ -14,6 +14,7 @@ from quorate_client import (
     LocalError,
 )
 from quorate_office.elections import manage, restores
+from quorate_office.elections.uninvited import count_uninvited
 from quorate_office.jobs.runner import is_in_service
 from quorate_office.mail import Kind, Request
 from quorate_office.mail.untold import Untold
@@ -37,6 +38,16 @@ class RemovedPage(Page):
     template = "desk/elections/removed.html"
 
     untold: Untold
+
+
+@dataclass(frozen=True, kw_only=True)
+class UninvitedPage(Page):
+    """The question whether to end voting, although some members have not been invited."""
+
+    template = "desk/elections/uninvited.html"
+
+    vote: Vote
+    uninvited: int
 
 
 @desk_page
@@ -81,9 +92,14 @@ async def reopen(ctx: DeskContext) -> Response:
 
 @desk_page
 async def close(ctx: DeskContext) -> Response:
-    """Close the election now."""
+    """Close the election now. If members are uninvited, ask again first."""
     if not confirmed(ctx):
         return await ask_to_confirm(ctx)
+    if not ctx.form.is_set("anyway"):
+        vote = await ctx.desk.run(partial(look_up, name=ctx.form.value("name"), as_officer=True))
+        uninvited = await ctx.desk.run(partial(count_uninvited, folder=ctx.desk.folder, vote=vote))
+        if uninvited:
+            return ctx.render_page(UninvitedPage(vote=vote, uninvited=uninvited))
     return await submit(ctx, partial(manage.close, action_id=ctx.action_id))
 
 

@@ -10,6 +10,7 @@ from quorate_client import (
 from quorate_common.sample_members import is_practice
 from quorate_counting.publishing.publication import Publication
 from quorate_office.elections.status import NextStep, PartStatus, Status, read_status
+from quorate_office.elections.uninvited import count_uninvited
 from quorate_office.jobs.mail_status import MailState
 from quorate_office.sealed.actions import signed_pages
 from quorate_office.votes.lookup import look_up
@@ -45,11 +46,13 @@ class ElectionStatus(Status):
     Attributes:
         has_page_changed: whether the signed page hash is not that of this version's booth.
         signs_in: whether members can sign in, and so need no invitation.
+        uninvited: how many members are known to have neither mail nor letter, while it runs.
     """
 
     mail: MailState
     has_page_changed: bool
     signs_in: bool
+    uninvited: int = 0
 
     @property
     def own(self) -> PartStatus | None:
@@ -97,6 +100,8 @@ class ElectionStatus(Status):
         turnout = self.vote.turnout or Turnout()
         if self.vote.meeting:  # a meeting's vote needs no invitation
             return True
+        if self.uninvited:
+            return False
         if 0 < turnout.eligible <= self.mail.letters_printed:
             return True
         if self.mail.is_invitation_starting:
@@ -107,6 +112,12 @@ class ElectionStatus(Status):
         if turnout.voted == 0:
             return False
         return self.signs_in or not self.mail.letters_printed
+
+    @property
+    def has_begun_inviting(self) -> bool:
+        """Whether any member has been sent a mail or a letter, or has voted."""
+        has_ballots = any(part.turnout.voted for part in self.vote.standing)
+        return has_ballots or bool(self.mail.batches or self.mail.letters_printed)
 
     @property
     def is_practice(self) -> bool:
@@ -179,7 +190,16 @@ async def status_of(ctx: DeskContext, vote: Vote) -> ElectionStatus:
         mail=mail,
         has_page_changed=serves_page and await _has_page_changed(ctx, last.sealed),
         signs_in=bool(ctx.desk.organisation.sign_in),
+        uninvited=await _uninvited(ctx, vote, mail),
     )
+
+
+async def _uninvited(ctx: DeskContext, vote: Vote, mail: MailState) -> int:
+    """Return how many members wait for an officer. Mail that is on its way needs none."""
+    is_on_its_way = mail.running or (mail.is_invitation_starting and not mail.problem)
+    if is_on_its_way or not vote.is_running:
+        return 0
+    return await ctx.desk.run(partial(count_uninvited, folder=ctx.desk.folder, vote=vote))
 
 
 async def _has_page_changed(ctx: DeskContext, sealed: SealedElection | None) -> bool:

@@ -30,6 +30,7 @@ from quorate_office.mail.printed import Printed
 from quorate_office.mail.printing import PAGES_FILE, TABLE_FILE, Letters, Order, prepare_letters
 from quorate_office.organisation.mail_account import SettingError
 from quorate_office.results.code_count import record_all_shown, record_shown
+from quorate_office.roll.code_log import Channel
 from quorate_office.votes.lookup import running_votes
 from quorate_office.votes.vote import Vote
 from quorate_web.desk.account_log import record
@@ -218,7 +219,7 @@ async def printable(ctx: DeskContext) -> Response:
     if batch := ctx.query("batch"):
         if batch not in ctx.officer_state.letter_forms:
             return _show_forgotten(ctx)
-        prepared = await _prepare_download(ctx, batch)
+        prepared = await _prepare_download(ctx, batch, Channel.PRINTED)
         return _stream(prepared.pages(), "text/html", headers)
     folder_name = ctx.query("folder")
     file = ctx.desk.folder / folder_name / PAGES_FILE
@@ -237,7 +238,7 @@ async def table(ctx: DeskContext) -> Response:
     batch = ctx.query("batch")
     if batch not in ctx.officer_state.letter_forms:
         return _show_forgotten(ctx)
-    prepared = await _prepare_download(ctx, batch)
+    prepared = await _prepare_download(ctx, batch, Channel.EXPORTED)
     headers = {"Content-Disposition": f'attachment; filename="{TABLE_FILE}"'}
     return _stream(prepared.table(), "text/csv", headers)
 
@@ -251,7 +252,7 @@ def _show_forgotten(ctx: DeskContext) -> Response:
     )
 
 
-async def _prepare_download(ctx: DeskContext, batch: str) -> Letters:
+async def _prepare_download(ctx: DeskContext, batch: str, channel: Channel) -> Letters:
     """Make a batch's letters again, and record that the officer gets them."""
     desk = ctx.desk
     form = Form(ctx.officer_state.letter_forms[batch])
@@ -260,13 +261,15 @@ async def _prepare_download(ctx: DeskContext, batch: str) -> Letters:
     recipients = prepared.recipients.letters
     await desk.run(lambda client: record_shown(client, desk.codes(), name, Way.LETTERS, recipients))
     await record(ctx, EventKind.CODES_DOWNLOADED, ctx.officer)
-    await _note_as_printed(ctx, prepared.printed)
+    await _note_as_printed(ctx, prepared.printed, channel)
     return prepared
 
 
-async def _note_as_printed(ctx: DeskContext, printed: Printed | None) -> None:
+async def _note_as_printed(
+    ctx: DeskContext, printed: Printed | None, channel: Channel = Channel.PRINTED
+) -> None:
     if printed:
-        await asyncio.to_thread(printed.save, ctx.desk.folder)
+        await asyncio.to_thread(printed.save, ctx.desk.folder, channel)
 
 
 def _stream(parts: Iterator[str], media_type: str, headers: dict[str, str]) -> Response:
