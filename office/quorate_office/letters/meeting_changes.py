@@ -32,8 +32,8 @@ class Passage(NamedTuple):
     """A heading and its lines, in a mail or a letter. Only a mail shows the link.
 
     Attributes:
-        lines: each may be a block of several.
         lead: stands in large type between the heading and the lines.
+        has_blocks: each of the `lines` is a paragraph of several.
     """
 
     heading: str
@@ -42,13 +42,15 @@ class Passage(NamedTuple):
     link_label: str = ""
     lead: str = ""
     small_print: str = ""
+    has_blocks: bool = False
 
     @property
     def text(self) -> str:
         """The passage as plain text, without its link."""
-        has_blocks = any("\n" in line for line in self.lines)
-        lines = ("\n\n" if has_blocks else "\n").join(self.lines)
-        return "\n".join(filter(None, (self.heading, self.lead, lines, self.small_print)))
+        if self.has_blocks:
+            return "\n\n".join([self.heading, *self.lines])
+        text = "\n".join(filter(None, (self.heading, self.lead, *self.lines)))
+        return f"{text}\n\n{self.small_print}" if self.small_print else text
 
 
 class _Fact(NamedTuple):

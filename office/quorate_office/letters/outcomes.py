@@ -50,7 +50,7 @@ def lay_out(
 
     blocks = [block for figures in report.figures for block in _list_figures(figures, gettext)]
     if blocks:
-        passages.append(Passage(report.labels["figures"], blocks))
+        passages.append(Passage(report.labels["figures"], blocks, has_blocks=True))
     conduct = report.conduct
     small_print = one_line(" ".join(conduct.caveats))
     lines = [one_line(line) for line in conduct.lines]

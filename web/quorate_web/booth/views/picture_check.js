@@ -31,7 +31,7 @@ const MOTION_SEGMENTS = ["rect.yes", "rect.no", "rect.abstain"];
  */
 export function showsResults(page, { title, groups, questions, classes, weight_unit: unit = "" }, results) {
   const hasDecimalShares = unit.startsWith("0.") && classes.some(({ weight }) => weight > 1);
-  const districts = [...page.querySelectorAll(".outcomes .district")];
+  const districts = [...page.querySelectorAll(".outcome-list .district-tag")];
   if (!districts.every((district) => isOwnDistrict(district, title, groups))) return false;
   return questions.every((defined, index) => {
     const result = results[index];
@@ -41,7 +41,7 @@ export function showsResults(page, { title, groups, questions, classes, weight_u
     const charts = find(".chart");
     const weightsPerShare = hasDecimalShares && question.weighted !== false ? Math.round(1 / Number(unit)) : 1;
     if (!headlines.length || !charts.length) return false;
-    if (!find(".question").every((heading) => plain(heading.textContent) === plain(question.text))) return false;
+    if (!find(".office").every((heading) => plain(heading.textContent) === plain(question.text))) return false;
     if (!headlines.every((headline) => isTrueHeadline(headline, question, result))) return false;
     return charts.every((chart) => isTrueChart(chart, question, result, weightsPerShare));
   });
