@@ -432,7 +432,11 @@ class CountWording:
         if self.question.counting_method.cumulative:  # each of these has several votes
             singular = gettext("{} valid ballot")
             plural = gettext("{} valid ballots")
-        parts = [(singular if valid == "1" else plural).format(valid)]
+        elif self.question.counting_method.is_motion and any(result.counts[NO + 1 :]):
+            # The French term for valid votes excludes abstentions, so these are texts of their own.
+            singular = gettext("{with_abstentions} valid vote")
+            plural = gettext("{with_abstentions} valid votes")
+        parts = [(singular if valid == "1" else plural).format(valid, with_abstentions=valid)]
         parts.append(gettext("{} blank").format(self.figure(result.blank)))
         parts += self._describe_uncounted()
         if result.quota:

@@ -72,7 +72,12 @@ def _with_result(client: Client, item: ItemResult) -> ItemResult:
 
 
 def meeting_report(
-    results: MeetingResults, phrasing: Phrasing, language: str, *, with_wording: bool
+    results: MeetingResults,
+    phrasing: Phrasing,
+    language: str,
+    *,
+    with_wording: bool,
+    region: str = "",
 ) -> Report:
     """Return the report, which has a part for each vote.
 
@@ -80,7 +85,7 @@ def meeting_report(
     """
     gettext = phrasing.gettext
     votes = [item for item in results.items if item.vote.draft.questions]
-    parts = [_as_part(item, gettext, language) for item in votes]
+    parts = [_as_part(item, gettext, language, region) for item in votes]
     whole = report("", parts, phrasing, results.facts, results.member_changes)
     outcomes = [
         _with_item(outcome, votes[outcome.part], gettext, with_wording=with_wording)
@@ -89,10 +94,10 @@ def meeting_report(
     return replace(whole, outcomes=outcomes)
 
 
-def _as_part(item: ItemResult, gettext: Translate, language: str) -> Part:
+def _as_part(item: ItemResult, gettext: Translate, language: str, region: str) -> Part:
     publication = item.publication
     if publication and item.sealed:
-        about_sealed = tuple(describe_sealed(item.sealed, language))
+        about_sealed = tuple(describe_sealed(item.sealed, language, region=region))
         publication = replace(publication, about_sealed=about_sealed)
     label = gettext("Item {}").format(item.number)
     return Part(label, publication=publication, annulment=item.annulment)
@@ -126,7 +131,9 @@ def describe_results(results: MeetingResults, mailing: Mailing, language: str) -
     if not results.items:
         return []
     phrasing = mail_phrasing([item.publication for item in results.items], mailing, language)
-    shown = meeting_report(results, phrasing, language, with_wording=True)
+    shown = meeting_report(
+        results, phrasing, language, with_wording=True, region=mailing.conventions.region
+    )
     votes = [item.vote for item in results.items if item.vote.draft.questions]
     links = {
         figures.part: mailing.page_url("result", votes[figures.part].name)

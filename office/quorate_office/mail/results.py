@@ -106,7 +106,8 @@ class ResultWriter:
         linked = replace(part.result, result_page=f"{self._mailing.sites[0]}result")
         if part.sealed is None:
             return linked
-        about_sealed = describe_sealed(part.sealed, self._language, self._format_end)
+        region = self._mailing.conventions.region
+        about_sealed = describe_sealed(part.sealed, self._language, self._format_end, region)
         return replace(linked, about_sealed=tuple(about_sealed))
 
     def _format_end(self, end: datetime) -> str:

@@ -206,17 +206,18 @@ def _guests(directory: Directory, meeting: Meeting, numbers: Collection[int]) ->
     return guests
 
 
-def read_minutes(
+def read_minutes(  # noqa: PLR0913 - some only choose the wording
     client: Client,
     folder: Path,
     codes: CodeList | None,
     name: str,
     *,
     language: str = SOURCE_LANGUAGE,
+    region: str = "",
 ) -> Minutes:
     """Return a meeting's minutes. `codes` adds the members' own numbers. Raises NotFound."""
     meeting, attendance = read_attendance(client, folder, codes, name)
-    reader = _VoteReader(client, folder, meeting, distinct_names(attendance), language)
+    reader = _VoteReader(client, folder, meeting, distinct_names(attendance), language, region)
     records = [reader.read(number, vote) for number, vote in enumerate(meeting.votes, 1)]
     labels = vote_numbers(meeting)
     instructed = instructed_ballots(client, folder, meeting)
@@ -252,6 +253,7 @@ class _VoteReader:
     meeting: Meeting
     names: Mapping[int, str]
     language: str
+    region: str
 
     def read(self, number: int, vote: MeetingVote) -> VoteRecord:
         """Return a vote with its result, tellers and roll call, or with why it was annulled."""
@@ -262,7 +264,9 @@ class _VoteReader:
             return record._replace(annulment=annulment)
         if vote.state != VoteState.PUBLISHED:
             return record
-        publication = find_publication(self.client, vote.name, language=self.language)
+        publication = find_publication(
+            self.client, vote.name, language=self.language, region=self.region
+        )
         if publication is None:
             return record
         record = record._replace(publication=with_later_rounds(self.client, publication))

@@ -16,9 +16,11 @@ from quorate_client import (
 from quorate_client.sealed.withheld import apply_doubts
 from quorate_client.validation import from_microseconds
 from quorate_counting.definition import Definition
+from quorate_counting.publishing.numbers import number_format
 from quorate_counting.publishing.publication import Corrections, Finality, Publication, Remark
 from quorate_counting.publishing.sentences import (
     Translate,
+    decimal,
     format_weight,
     untranslated,
 )
@@ -32,26 +34,34 @@ _ENGLISH = "en"
 
 
 def find_publication(
-    client: Client, name: str, *, language: str = _ENGLISH, format_end: FormatEnd | None = None
+    client: Client,
+    name: str,
+    *,
+    language: str = _ENGLISH,
+    format_end: FormatEnd | None = None,
+    region: str = "",
 ) -> Publication | None:
     """Return an election's result, if it is published. Raises LocalError."""
     results = client.get_results(name)
     if results.outcome != GetResultsOutcome.AVAILABLE:
         return None
-    return fetch_publication(client, name, results, language=language, format_end=format_end)
+    return fetch_publication(
+        client, name, results, language=language, format_end=format_end, region=region
+    )
 
 
-def fetch_publication(
+def fetch_publication(  # noqa: PLR0913 - some only choose the wording
     client: Client,
     name: str,
     results: Results,
     *,
     language: str = _ENGLISH,
     format_end: FormatEnd | None = None,
+    region: str = "",
 ) -> Publication:
     """Return AVAILABLE results together with their election's details. Raises LocalError.
 
-    `language` and `format_end` are for `describe_sealed`.
+    `language`, `format_end` and `region` are for `describe_sealed`.
     """
     if not results.result:
         return read_publication(name, results, None)
@@ -60,9 +70,8 @@ def fetch_publication(
     if not election_hash:
         return read_publication(name, results, details)
     sealed = client.get_sealed_election(name, e=election_hash)
-    return read_publication(
-        name, results, details, describe_sealed(sealed, language, format_end), sealed=sealed
-    )
+    about_sealed = describe_sealed(sealed, language, format_end, region)
+    return read_publication(name, results, details, about_sealed, sealed=sealed)
 
 
 def read_publication(
@@ -152,15 +161,19 @@ def _read_finality(election: SealedElection) -> Finality:
 
 
 def describe_sealed(
-    election: SealedElection, language: str = _ENGLISH, format_end: FormatEnd | None = None
+    election: SealedElection,
+    language: str = _ENGLISH,
+    format_end: FormatEnd | None = None,
+    region: str = "",
 ) -> Iterator[str]:
     """Yield the sentences below a sealed election's published result. Raises ValueError.
 
     They are its fingerprint, who held the keys, any irregularities, and whether the result is
-    final. Without `format_end`, the end of the time for complaints is in UTC.
+    final. Without `format_end`, the end of the time for complaints is in UTC. Numbers follow
+    the `region`.
     """
     definition = election.definition
-    translate = _translator(language)
+    translate = _translator(language, region)
     yield translate("Secret ballot {}").format(election.fingerprint)
     if definition.key_holder:
         yield translate("An election officer held the key to the ballots.")
@@ -183,13 +196,13 @@ def describe_sealed(
         yield translate("Provisional: an officer has yet to confirm the result.")
 
 
-def _translator(language: str) -> Translate:
-    if language == _ENGLISH:
+def _translator(language: str, region: str) -> Translate:
+    if language == _ENGLISH and not region:
         # These sentences are also in the JSON and CSV exports, whose numbers programs read.
         return untranslated
-    from quorate_office.i18n import translations  # noqa: PLC0415 - it is slow to load
+    from quorate_office.i18n import Conventions, translations  # noqa: PLC0415 - slow to load
 
-    return translations(language).gettext
+    return translations(language, Conventions(region)).gettext
 
 
 def describe_irregularities(
@@ -200,22 +213,22 @@ def describe_irregularities(
 
     response = election.response
     outcome = Outcome.read(response.outcome)
-    if response.unopened:
-        yield translate("Ballots that did not open, and don't count: {:,}.").format(
-            response.unopened
-        )
-    if response.copies:
-        yield translate("Copies of other ballots, which don't count: {:,}.").format(response.copies)
-    if response.contested:
-        missing = translate("Ballots with a receipt that are missing from the board: {:,}.")
-        yield missing.format(response.contested)
-    if len(outcome.invalid) == 1:
-        yield translate("1 ballot was invalid, and not counted.")
-    elif outcome.invalid:
-        yield translate("{:,} ballots were invalid, and not counted.").format(len(outcome.invalid))
+    marks = number_format(translate)
+    invalid = len(outcome.invalid)
+    several_invalid = translate("{} ballots were invalid, and not counted.")
+    one_invalid = translate("1 ballot was invalid, and not counted.")
+    missing = translate("Ballots with a receipt that are missing from the board: {}.")
+    duplicates = translate("Trackers that are there more than once, and count each time: {}.")
+    for sentence, count in (
+        (translate("Ballots that did not open, and don't count: {}."), response.unopened),
+        (translate("Copies of other ballots, which don't count: {}."), response.copies),
+        (missing, response.contested),
+        (one_invalid if invalid == 1 else several_invalid, invalid),
+    ):
+        if count:
+            yield sentence.format(marks.grouped(str(count)))
     if outcome.duplicates:
-        several = translate("Trackers that are there more than once, and count each time: {}.")
-        yield several.format(len(outcome.duplicates))
+        yield duplicates.format(decimal(len(outcome.duplicates), 0, translate))
     definition = election.definition
     if outcome.withheld == (1,) and not needs_weights(definition.questions):
         yield translate("So few ballots were cast that they stay unopened, and don't count.")

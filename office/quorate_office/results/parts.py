@@ -38,17 +38,23 @@ def describe_parts(
     return parts
 
 
-def read_parts(
-    client: Client, vote: Vote, language: str, format_end: FormatEnd, result_page: str
+def read_parts(  # noqa: PLR0913 - some only choose the wording
+    client: Client,
+    vote: Vote,
+    language: str,
+    format_end: FormatEnd,
+    result_page: str,
+    *,
+    region: str = "",
 ) -> list[PartResult]:
-    """Return what has become of each part. The last three arguments are as for its publication."""
+    """Return what has become of each part. The last four arguments are as for its publication."""
     titles = {part.name: part.title for part in vote.parts}
     results = list[PartResult]()
     for listed in list_parts(client, vote):
         if isinstance(listed, AnnulledPart):
             results.append(listed)
         elif publication := find_publication(
-            client, listed, language=language, format_end=format_end
+            client, listed, language=language, format_end=format_end, region=region
         ):
             results.append(with_rounds(client, publication, result_page))
         else:

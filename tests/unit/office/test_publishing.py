@@ -26,3 +26,14 @@ def test_exported_weights_have_no_mark_between_thousands(election):
 def test_weights_with_commas_are_listed_with_semicolons(election):
     [sentence] = publishing.describe_irregularities(election, translations("en").gettext)
     assert "had weight 1,000; 2,500 that" in sentence
+
+
+@pytest.mark.parametrize(
+    ("language", "region", "weights", "unopened"),
+    [("es", "MX", "1,000; 2,500", "1,200"), ("en", "DE", "1.000, 2.500", "1.200")],
+)
+def test_sentences_for_members_follow_the_region(election, language, region, weights, unopened):
+    election.response.unopened = 1200
+    sentences = " ".join(publishing.describe_sealed(election, language, region=region))
+    assert f" {weights} " in sentences
+    assert f": {unopened}." in sentences

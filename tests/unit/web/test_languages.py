@@ -109,6 +109,16 @@ def test_dates_and_numbers_are_those_of_the_language():
     assert Wording("it").number(12345) == "12.345"
 
 
+@pytest.mark.parametrize(
+    ("votes", "words"),
+    [({"0": 3, "1": 2}, "5 suffrages exprimés"), ({"0": 3, "2": 2}, "5 votes valables")],
+)
+def test_french_never_counts_an_abstention_among_the_suffrages_exprimes(votes, words):
+    question, result = counted("motion", votes)
+    french = CountWording(question, result, question.choices, gettext=translations("fr").gettext)
+    assert french.ballots().startswith(words)
+
+
 def test_french_avoids_the_terms_that_a_secretary_would_misread():
     avoided = re.compile(
         r"bureau|attestation|admis à voter|inscri\w+ au vote papier", re.IGNORECASE

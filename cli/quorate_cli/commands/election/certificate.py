@@ -95,7 +95,9 @@ def certificate(  # noqa: PLR0913 - one argument per option
         require_announced(vote)
         if vote.is_annulled:
             raise rejected("ELECTION_ANNULLED", vote.annulled_because)
-        results = read_parts(client, vote, language_tag, format_end, result_page)
+        results = read_parts(
+            client, vote, language_tag, format_end, result_page, region=stored.region
+        )
         for result in results:
             if isinstance(result, AwaitedPart):
                 require_available(client.get_results(result.name))

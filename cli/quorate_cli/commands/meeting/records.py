@@ -95,7 +95,8 @@ def minutes(  # noqa: PLR0913 - one argument per option
             meeting = client.get_meeting(name)
             changed |= _parse_vote_notes(client, name, vote_notes or ())
             notes.save_notes(client, folder, meeting, changed)
-        content = read_minutes(client, folder, code_list(codes), name, language=tag)
+        region = "" if settings.json else organisation.region
+        content = read_minutes(client, folder, code_list(codes), name, language=tag, region=region)
 
     if settings.json:
         page = f"{json.dumps(_minutes_json(content), indent=2)}\n".encode()

@@ -101,7 +101,8 @@ async def _published_parts(ctx: DeskContext, vote: Vote, language: str) -> list[
     if vote.is_annulled:
         return []
     format_end = ctx.site.renderer.localizers[language].format_end
+    region = ctx.site.settings.region
     results = await ctx.desk.run(
-        lambda client: read_parts(client, vote, language, format_end, "/election")
+        lambda client: read_parts(client, vote, language, format_end, "/election", region=region)
     )
     return [] if any(isinstance(result, AwaitedPart) for result in results) else results

@@ -55,7 +55,14 @@ async def minutes(ctx: DeskContext) -> Response:
     language = ctx.document_language
 
     def read(client: Client) -> Minutes:
-        return read_minutes(client, ctx.desk.folder, ctx.desk.codes(), name, language=language)
+        return read_minutes(
+            client,
+            ctx.desk.folder,
+            ctx.desk.codes(),
+            name,
+            language=language,
+            region=ctx.site.settings.region,
+        )
 
     content = await ctx.desk.run(read)
     is_download = bool(ctx.query("download"))

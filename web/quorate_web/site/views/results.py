@@ -1,7 +1,7 @@
 """An election's result as a page, a certificate or a file, or why there is none yet."""
 
 import asyncio
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import nullcontext
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
@@ -23,9 +23,7 @@ from quorate_counting.publishing.certificate import Certificate
 from quorate_counting.publishing.parts import AwaitedPart, PartResult
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.report import Report
-from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.publishing import describe_sealed, read_publication
-from quorate_office.results.fetching import FormatEnd
 from quorate_office.results.files import MEDIA_TYPES, write_result
 from quorate_office.results.parts import describe_parts
 from quorate_office.results.reports import certify, report_on
@@ -36,6 +34,7 @@ from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.record_pb2 import GetSealedElectionResponse
 from quorate_web.server.annulments import annulled_count_texts
 from quorate_web.server.i18n import End, Text, lazy
+from quorate_web.server.i18n.locales import Localizer
 from quorate_web.server.messages import HELD, MessageTexts, annulled, awaits_paper, no_result_yet
 from quorate_web.server.page import Page
 from quorate_web.server.phrasing import phrasing_in
@@ -107,18 +106,22 @@ class _PublishedElection:
 
 
 async def _read_published(
-    ctx: RequestContext,
-    name: str,
-    results: Results,
-    language: str,
-    format_end: FormatEnd | None = None,
+    ctx: RequestContext, name: str, results: Results, localizer: Localizer | None = None
 ) -> _PublishedElection:
-    """Ask the nodes for the election that belongs to an available result."""
+    """Ask the nodes for the election that belongs to an available result.
+
+    Without a `localizer`, its sentences are those of the exports.
+    """
     details = await ctx.client.get_election_details(name) if results.result else None
     sealed = None
     if details and details.election.sealed:
         sealed = await ctx.client.get_sealed_election(name, e=details.election.sealed)
-    about_sealed = describe_sealed(sealed, language, format_end) if sealed else ()
+    about_sealed: Iterable[str] = ()
+    if sealed and localizer:
+        region = localizer.conventions.region
+        about_sealed = describe_sealed(sealed, localizer.language, localizer.format_end, region)
+    elif sealed:
+        about_sealed = describe_sealed(sealed)
     publication = read_publication(name, results, details, about_sealed, sealed=sealed)
     return _PublishedElection(publication, details, sealed)
 
@@ -134,7 +137,7 @@ async def _with_rounds(ctx: RequestContext, published: _PublishedElection) -> _P
         with reading_with(runoff.read_token):
             results = await ctx.client.get_results(name)
             if results.outcome == GetResultsOutcome.AVAILABLE:
-                counted = await _read_published(ctx, name, results, SOURCE_LANGUAGE)
+                counted = await _read_published(ctx, name, results)
                 publications[name] = counted.publication
     linked = replace(published.publication, result_page="/result")
     return replace(published, publication=add_rounds(linked, rounds, publications))
@@ -159,7 +162,7 @@ async def _read_view(
     ctx: RequestContext, name: str, results: Results, *, links_to_record: bool = False
 ) -> ResultView:
     localizer = ctx.site.renderer.localizers[ctx.language]
-    published = await _read_published(ctx, name, results, ctx.language, localizer.format_end)
+    published = await _read_published(ctx, name, results, localizer)
     published = await _with_rounds(ctx, published)
     election = published.details.election if published.details else None
     read_token = read_token_for(name) if election and election.members_only else b""
@@ -304,7 +307,7 @@ async def result_file(ctx: RequestContext) -> Response:
             results = await ctx.client.get_results(part)
             if results.outcome != GetResultsOutcome.AVAILABLE:
                 return redirect("/result", name=name)
-            published = await _read_published(ctx, part, results, SOURCE_LANGUAGE)
+            published = await _read_published(ctx, part, results)
             if suffix == "html":
                 published = await _with_rounds(ctx, published)
         parts.append(replace(published.publication, result_page=""))  # a file has no links
