@@ -58,6 +58,7 @@ class DataFormat(enum.IntEnum):
     A meeting's chair counts rare weights unless the vote's draft has `withhold_rare_weights`.
     Members get hashes in place of rare votes, and a hosted desk keeps its keys' passphrases.
     An election that is annulled keeps its published result.
+    The audit log has the changes of committees, and the committee of each decision.
     """
 
 

@@ -176,6 +176,11 @@ class Definition:
         return self.named_voters or self.close_when_all_voted or self.roll_call
 
     @property
+    def is_title_repeated(self) -> bool:
+        """Whether it is a decision whose title is only its wording, or the beginning of that."""
+        return self.is_decision and repeats_wording(self.title, self.questions[0].text)
+
+    @property
     def is_decision(self) -> bool:
         """Whether it belongs in the register of decisions, as a roll call among named voters."""
         return self.named_voters and self.roll_call
@@ -460,3 +465,11 @@ def _read_flag(fields: Mapping[str, object], name: str) -> bool:
     if not isinstance(value, bool):
         raise DefinitionError(name, "must be true or false")
     return value
+
+
+def repeats_wording(title: str, wording: str) -> bool:
+    """Return whether a title is only a question's wording, whole or cut off."""
+    line = " ".join(wording.split())
+    if title.endswith("…"):
+        return line.startswith(title.removesuffix("…"))
+    return line.rstrip(".") == title.rstrip(".")

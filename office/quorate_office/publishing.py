@@ -42,6 +42,7 @@ from quorate_office.i18n import (
 )
 from quorate_office.refusal import require_reviewed
 from quorate_office.results.accepted_names import accepted_names
+from quorate_office.results.decisions import DecisionLabel, with_label
 from quorate_office.results.fetching import (
     describe_irregularities,
     describe_sealed,
@@ -94,6 +95,7 @@ def write_certificate(  # noqa: PLR0913 - all but the result are optional
     facts: DeskFacts = NO_FACTS,
     roll_call: RollCall | None = None,
     conventions: Conventions = USUAL_CONVENTIONS,
+    decision: DecisionLabel | None = None,
 ) -> bytes:
     """Return a result's certificate as a page to print and sign. Raises ValueError.
 
@@ -105,6 +107,7 @@ def write_certificate(  # noqa: PLR0913 - all but the result are optional
         facts: what the officers' store knows, from `desk_facts.read_desk_facts`.
         roll_call: who voted how, from `named_votes.find_roll_call`.
         conventions: the organisation's.
+        decision: a decision's number and committee, from `decisions.describe_decision`.
     """
     words = word_certificate(
         None,
@@ -115,6 +118,7 @@ def write_certificate(  # noqa: PLR0913 - all but the result are optional
         facts=facts,
         roll_call=roll_call,
         conventions=conventions,
+        decision=decision,
     )
     return write_certificate_page(words, language)
 
@@ -129,6 +133,7 @@ def word_certificate(  # noqa: PLR0913 - as `write_certificate`
     facts: DeskFacts,
     roll_call: RollCall | None,
     conventions: Conventions,
+    decision: DecisionLabel | None = None,
 ) -> Certificate:
     """Return the words of `write_certificate`, also for the parts of a set. Raises ValueError."""
     if len(organisation) > MAX_ORGANISATION_LENGTH:
@@ -142,7 +147,7 @@ def word_certificate(  # noqa: PLR0913 - as `write_certificate`
     report = report_on(vote, results, phrasing, facts)
     if isinstance(results[0], Publication):
         report = report.with_named_votes(describe_roll_call(roll_call, results[0], gettext))
-    return certify(vote, report, organisation, phrasing)
+    return with_label(certify(vote, report, organisation, phrasing), decision, gettext)
 
 
 def write_ballots(

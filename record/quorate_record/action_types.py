@@ -31,6 +31,8 @@ MAX_REASON_BYTES = 500
 MAX_GROUPS = 200
 _DAY_S = 86_400
 _HASH_BYTES = 32
+_MAX_COMMITTEE_BYTES = 240
+_MAX_COMMITTEE_MEMBERS = 1000
 _MAX_POSITION = 1000
 """The highest position of a vote on a meeting's agenda."""
 
@@ -131,6 +133,26 @@ class GiveUpSet(NamedTuple):
 
     name: str
     set_id: bytes
+
+
+class ChangeCommittee(NamedTuple):
+    """Record a change of a board or a committee, which only the officers' store holds.
+
+    `members` are numbers on the roll, and `former` is the name before a renaming.
+    """
+
+    change: str
+    committee: str
+    members: tuple[int, ...]
+    former: str
+
+
+class NameCommittee(NamedTuple):
+    """Record whose decision the draft of this name is, if it is announced with this electorate."""
+
+    name: str
+    committee: str
+    electorate_id: bytes
 
 
 class Extend(NamedTuple):
@@ -354,8 +376,8 @@ MeetingAction = (
     ChangeStage | PutVote | OpenVote | GiveProxy | RevokeProxy | ShowVote | ShowCode | ShowOfHands
 )
 """The actions that change an existing meeting, whose `name` and id they have."""
-Setting = SetCreators | SetRetention | SettleRestore | SetClockBack
-"""The actions that are about the whole cluster."""
+Setting = SetCreators | SetRetention | SettleRestore | SetClockBack | ChangeCommittee
+"""The actions that are about no election or meeting."""
 UnsealedAction = (
     PutDraft
     | Announce
@@ -364,6 +386,7 @@ UnsealedAction = (
     | DropElectorate
     | PutSet
     | GiveUpSet
+    | NameCommittee
     | Annul
     | Delete
     | Remark
@@ -483,6 +506,44 @@ def _parse_paper_ballots(fields: FieldReader) -> CountPapers:
 
 def _parse_paper_done(fields: FieldReader) -> FinishPaper:
     return FinishPaper(_read_name(fields), fields.integer("marks"), fields.integer("papers"))
+
+
+_COMMITTEE_CHANGES = {
+    "create": _("created the committee %(committee)s"),
+    "rename": _("renamed the committee %(former)s to %(committee)s"),
+    "delete": _("deleted the committee %(committee)s"),
+    "add": _("added %(members)s to the committee %(committee)s"),
+    "remove": _("took %(members)s out of the committee %(committee)s"),
+    "leave": _(
+        "took %(members)s out of the committee %(committee)s, after their removal from the "
+        "member list"
+    ),
+}
+
+
+def _read_committee(fields: FieldReader, field: str = "committee") -> str:
+    return fields.text(field, _MAX_COMMITTEE_BYTES, least=1)
+
+
+def _parse_committee_change(fields: FieldReader) -> ChangeCommittee:
+    change = fields.text("change")
+    if change not in _COMMITTEE_CHANGES:
+        raise fields.error("change", f"must be one of {', '.join(_COMMITTEE_CHANGES)}")
+    members = list[int]()
+    if change in ("add", "remove", "leave"):
+        for entry in fields.array("members", 1, _MAX_COMMITTEE_MEMBERS):
+            members.append(FieldReader({"members": entry}).integer("members", 1))
+    former = _read_committee(fields, "former") if change == "rename" else ""
+    return ChangeCommittee(change, _read_committee(fields), tuple(members), former)
+
+
+def _parse_committee_name(fields: FieldReader) -> NameCommittee:
+    electorate_id = fields.data("electorate", ID_BYTES)
+    return NameCommittee(_read_name(fields), _read_committee(fields), electorate_id)
+
+
+def _word_committee_change(fields: Fields) -> str:
+    return _COMMITTEE_CHANGES.get(str(fields.get("change")), "")
 
 
 def _word_casting_vote(fields: Fields) -> str:
@@ -751,6 +812,13 @@ ACTION_TYPES: Mapping[str, ActionType] = {
         lambda fields: GiveUpSet(_read_name(fields), fields.data("id", ID_BYTES)),
         since=DataFormat.V9,
     ),
+    # Boards and committees.
+    "committee": ActionType(_word_committee_change, _parse_committee_change, since=DataFormat.V10),
+    "committee-decides": ActionType(
+        _("put %(name)s to the committee %(committee)s"),
+        _parse_committee_name,
+        since=DataFormat.V10,
+    ),
     # Paper ballots.
     "paper": ActionType(
         _("marked voter %(number)s for a paper ballot in %(name)s"),
@@ -880,6 +948,9 @@ def describe_action(name: str, fields: Fields) -> tuple[str, dict[str, object]] 
     groups = fields.get("groups")
     if isinstance(groups, list):
         values["groups"] = ", ".join(map(str, cast("list[object]", groups)))
+    members = fields.get("members")
+    if isinstance(members, list):
+        values["members"] = ", ".join(f"#{number}" for number in cast("list[object]", members))
 
     try:
         description = template % values

@@ -31,7 +31,7 @@ def _describe_voter(entry: Entry, weight_unit: str | None) -> str:
     if entry.is_erased:
         return "(name erased)"
     remarks = list[str]()
-    if entry.login_id != entry.display_name:  # it tells namesakes apart
+    if entry.shown_login_id:  # only officers read this, so it is never cut
         remarks.append(f"login id {entry.login_id}")
     if weight_unit is not None:
         remarks.append(f"weight {format_weight(entry.weight, weight_unit, untranslated)}")

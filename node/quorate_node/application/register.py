@@ -6,7 +6,9 @@ from datetime import UTC, datetime, timedelta
 from functools import partial
 
 from quorate_node.errors import invalid_field
+from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1 import election_pb2 as pb
+from quorate_record.formats import audit_log
 from quorate_replication import Elections
 from quorate_replication.state.ballot_box.contest import ContestBox
 from quorate_replication.state.commands.decisions import has_open_tie
@@ -66,12 +68,24 @@ def list_decisions(state: Elections, request: pb.ListDecisionsRequest) -> pb.Lis
             year=decision.year,
             number=decision.number,
             electorate=state.elections[decision.name].electorate_id,
+            committee=_committee_of(state, decision.name),
         )
         for decision in reversed(decisions[start:end])
     ]
     return pb.ListDecisionsResponse(
         decisions=page, count=len(decisions), years=state.register.years
     )
+
+
+def _committee_of(state: Elections, name: str) -> str:
+    """Return the name that a decision's committee had at the announcement, or ""."""
+    entry = state.audit_log.last_about("committee-decides", name)
+    if entry is None:
+        return ""
+    fields = audit_log.read(entry.row).payload
+    # The row may be from an attempt that failed, and that had other voters.
+    is_own = fields["electorate"] == to_base64(state.elections[name].electorate_id)
+    return str(fields["committee"]) if is_own else ""
 
 
 def _year_of(time_us: int) -> int:

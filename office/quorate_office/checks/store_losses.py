@@ -72,7 +72,7 @@ _LOST = {
         ),
     ),
     **dict.fromkeys(
-        ("member_sets", "set_members", "last_decision"),
+        ("member_sets", "set_members", "set_addresses", "last_decision"),
         Message(
             "boards and committees may be missing or lack members; check them before the next vote",
             code="lost-sets",

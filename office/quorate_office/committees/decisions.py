@@ -16,6 +16,7 @@ from typing import NamedTuple
 
 from quorate_client import ActionOutcome, ActionResult, ElectionState, LocalError, WrittenElection
 from quorate_common.messages import Message, message_of
+from quorate_office.committees.membership import Committees
 from quorate_office.election_toml import ElectionFileError, Table, parse_draft_table
 from quorate_office.elections import drafting
 from quorate_office.mail.automatic import Period, schedule_mail
@@ -142,6 +143,7 @@ def open_decision(directory: Directory, plan: DecisionPlan) -> ActionResult:
     """Announce a planned decision, unless that is done. A desk's sender then finds its mail."""
     if plan.is_opened:
         return ActionResult(ActionOutcome.DONE)
+    Committees(directory).follow_member_list()
     client = directory.client
     store = directory.store
     written = plan.written
@@ -156,7 +158,7 @@ def open_decision(directory: Directory, plan: DecisionPlan) -> ActionResult:
             database.execute("REPLACE INTO last_decision VALUES (1, ?, ?, ?, ?)", row)
 
     retrying(store_mail_and_choices)  # rule 3
-    return drafting.create(client, written, codes=directory.codes)
+    return drafting.create(client, written, codes=directory.codes, committee=plan.member_set.name)
 
 
 def _require_reachable(member_set: MemberSet) -> None:

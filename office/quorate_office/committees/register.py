@@ -10,7 +10,6 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, tzinfo
 from typing import NamedTuple
-from zoneinfo import ZoneInfo
 
 from quorate_client import Client, ElectionDetails, ElectionState, GetResultsOutcome
 from quorate_client.validation import from_microseconds
@@ -25,6 +24,7 @@ from quorate_counting.publishing.verdict import announcement
 from quorate_counting.questions import Question
 from quorate_office.i18n import translations
 from quorate_office.letters.agenda import one_line
+from quorate_office.results.decisions import new_year_offset_s
 from quorate_office.results.fetching import read_publication
 from quorate_office.results.named_votes import describe_roll_call, find_roll_call
 from quorate_office.roll.credentials import CodeList
@@ -121,15 +121,6 @@ def list_all(client: Client, selection: Selection) -> list[Decision]:
         by_name.update((decision.name, decision) for decision in page)
         skip += len(page)
     return list(reversed(by_name.values()))
-
-
-def new_year_offset_s(zone: str) -> int:
-    """Return how far a time zone is ahead of UTC at New Year."""
-    if not zone:
-        return 0
-    new_year = datetime(datetime.now(UTC).year, 1, 1, tzinfo=ZoneInfo(zone))
-    offset = new_year.utcoffset()
-    return 0 if offset is None else int(offset.total_seconds())
 
 
 def read_record(  # noqa: PLR0913 - a decision, and how to write it

@@ -46,6 +46,7 @@ from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.electorates import writing
 from quorate_office.roll.electorates.secret import make_secret, note_announced, stored_ids
 from quorate_office.roll.electorates.upkeep import drop_unannounced
+from quorate_office.roll.member_sets import MemberSets
 from quorate_office.roll.shares.units import settled_unit, share_settings
 from quorate_office.roll.shares.weighting import with_list_unit
 from quorate_office.roll.voter_counts import count_voters, count_weights, require_spelled_groups
@@ -228,11 +229,13 @@ def announce(  # noqa: PLR0913 - a draft, and what its electorate needs
     codes: CodeList | None = None,
     progress: writing.Progress | None = None,
     seen_voters: Collection[str] | None = None,
+    committee: str = "",
 ) -> ActionResult:
     """Announce the `settled_draft` whose hash the officer has seen, unless that is done.
 
     A draft with an electorate needs `codes`, whose store gets the secret. The hash does not cover
-    named voters, so `seen_voters` has the login ids that the officer has seen. Raises LocalError.
+    named voters, so `seen_voters` has the login ids that the officer has seen. A decision is that
+    of `committee`, or else of the only one that has exactly its voters. Raises LocalError.
     """
     stored = draft_or_empty(client, name)
     if stored.name:
@@ -254,7 +257,9 @@ def announce(  # noqa: PLR0913 - a draft, and what its electorate needs
             drop_unannounced(client, codes)
             draft = draft_or_empty(client, name)  # it may have changed while we waited for the lock
             if draft.definition_hash == seen and _has_voters(client, codes, draft, seen_voters):
-                result = _announce_with_electorate(client, codes, draft, action_id, progress)
+                result = _announce_with_electorate(
+                    client, codes, draft, action_id, progress, committee
+                )
             elif draft.name:
                 result = ActionResult(ActionOutcome.DRAFT_CHANGED)
             else:
@@ -287,12 +292,13 @@ def _has_electorate(client: Client, name: str, seen: bytes) -> bool:
     return bool(election_or_empty(client, name).electorate)
 
 
-def _announce_with_electorate(
+def _announce_with_electorate(  # noqa: PLR0913, PLR0917 - as `announce`
     client: Client,
     codes: CodeList,
     draft: Draft,
     action_id: bytes | None,
     progress: writing.Progress | None,
+    committee: str,
 ) -> ActionResult:
     """Write a new electorate, and announce with it. After a kill, the next attempt drops it."""
     definition = definition_of(draft)
@@ -305,6 +311,9 @@ def _announce_with_electorate(
         members = named_voters.require_draft_voters(client, codes, draft.name)
         logins = {member.login_id for member in members}
         candidates = writing.candidates_among(client, codes, logins)
+        if definition.is_decision:
+            directory = Directory(client, codes)
+            MemberSets(directory).log_decision(draft.name, electorate_id, logins, committee)
     else:
         candidates = rules.candidates(client, codes)
     make_secret(codes, electorate_id, draft=draft.name)
@@ -377,6 +386,7 @@ def create(
     *,
     codes: CodeList | None = None,
     report: writing.Progress | None = None,
+    committee: str = "",
 ) -> ActionResult:
     """Draft and announce a plain election without attachments, or finish doing so.
 
@@ -409,5 +419,7 @@ def create(
     wanted_hash = hash_of(written.definition)
     if members and codes is not None and not progress(client, written).is_blocked:
         named_voters.keep(codes, written.name, members)
-    announced = announce(client, written.name, wanted_hash, codes=codes, progress=report)
+    announced = announce(
+        client, written.name, wanted_hash, codes=codes, progress=report, committee=committee
+    )
     return ActionResult(announced.outcome, warnings=drafted.warnings)

@@ -12,7 +12,16 @@ from typing import NamedTuple
 
 from quorate_client import Client, LocalError
 from quorate_office.jobs.mail import BackgroundSender, Run
-from quorate_office.mail import Batch, Kind, Mailer, Plan, Progress, Request, State
+from quorate_office.mail import (
+    Batch,
+    Kind,
+    Mailer,
+    Plan,
+    Progress,
+    Request,
+    State,
+    committee_notices,
+)
 from quorate_office.mail.audience import digest_ballot_changes
 from quorate_office.mail.automatic import awaits_invitation
 from quorate_office.mail.deliveries import is_sender_suspect
@@ -24,6 +33,7 @@ from quorate_office.nominations.records import MAIL_PREFIX
 from quorate_office.organisation.settings import Organisation
 from quorate_office.votes.vote import Vote
 
+_NO_ELECTION = (MAIL_PREFIX, committee_notices.MAIL_PREFIX)
 MAX_SAVED_SHOWN = 10
 _RECURRING_KINDS = frozenset({Kind.EXTENSION, Kind.RESTORE, Kind.CORRECTION, Kind.RESULTS})
 """Each new end, restore, correction or result of a meeting gets a new batch of these kinds."""
@@ -132,7 +142,7 @@ def read_saved_mail(folder: Path, organisation: Organisation) -> list[MailState]
     mailer = Mailer(folder, organisation)
     with MailQueue.open(folder, create=False) as queue:
         elections = queue.mailed_elections(MAX_SAVED_SHOWN)
-    elections = [name for name in elections if not name.startswith(MAIL_PREFIX)]
+    elections = [name for name in elections if not name.startswith(_NO_ELECTION)]
     return [MailState(name, mailer.batches(name), mailer.reminders(name)) for name in elections]
 
 

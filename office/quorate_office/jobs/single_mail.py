@@ -11,7 +11,7 @@ from pathlib import Path
 
 from quorate_client import Client
 from quorate_office import sharing
-from quorate_office.jobs import nominations, proxies, proxy_holders, relay
+from quorate_office.jobs import committees, nominations, proxies, proxy_holders, relay
 from quorate_office.jobs.runner import Runner
 from quorate_office.mail import Batch, Mailer
 from quorate_office.mail.deliveries import SingleKind
@@ -31,6 +31,8 @@ SOURCES: Mapping[SingleKind, Callable[[Client, Mailer, str], Source]] = {
     SingleKind.PAPER_COUNT: notices.officer_mails,
     SingleKind.PROXY_REQUEST: proxies.request_mails,
     SingleKind.PROXY_HOLDER: proxy_holders.holder_mails,
+    SingleKind.COMMITTEE_LEFT: partial(committees.notice_mails, SingleKind.COMMITTEE_LEFT),
+    SingleKind.COMMITTEE_ADDRESS: partial(committees.notice_mails, SingleKind.COMMITTEE_ADDRESS),
     SingleKind.TRUSTEE_TURN: relay.trustee_mails,
     SingleKind.OFFICER_TURN: relay.officer_mails,
 }

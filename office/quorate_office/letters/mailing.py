@@ -29,6 +29,7 @@ from quorate_office.election_toml import read_election_file
 from quorate_office.i18n import USUAL_CONVENTIONS, Conventions
 from quorate_office.letters.agenda import AgendaItem
 from quorate_office.network.lan import is_lan_address
+from quorate_office.results.decisions import DecisionLabel
 from quorate_office.roll.apply import public_keys_of
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.links import meeting_link, personal_link
@@ -83,6 +84,7 @@ class LetterElection:
         roll_call: it is an election in which each name stands beside its vote.
         election_set: the set that it is, or is a part of. `sealed` is then that of one part.
         sealed_parts: the definitions of a sealed set's parts. Set only for the small print.
+        decision: its number and committee, if it is a decision. Set only for mail.
     """
 
     name: str
@@ -109,6 +111,7 @@ class LetterElection:
     roll_call: bool = False
     election_set: ElectionSet | None = field(default=None, compare=False)
     sealed_parts: tuple[Definition, ...] = ()
+    decision: DecisionLabel | None = None
 
     @classmethod
     def of_meeting(cls, name: str, terms: MeetingTerms) -> "LetterElection":

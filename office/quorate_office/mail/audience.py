@@ -38,6 +38,7 @@ from quorate_office.mail.results import MailedPart, MailedResult, with_part_vote
 from quorate_office.publishing import fetch_publication
 from quorate_office.refusal import require_no_paper_awaited, require_reviewed
 from quorate_office.results.desk_facts import read_desk_facts
+from quorate_office.results.login_ids import LoginIdFinder
 from quorate_office.results.named_votes import find_roll_call
 from quorate_office.results.parts import list_parts
 from quorate_office.results.rounds import with_rounds
@@ -183,7 +184,9 @@ def _results_subject(client: Client, vote: Vote, codes: CodeList | None) -> Audi
     facts = read_desk_facts(client, codes.path.parent, vote) if codes is not None else NO_FACTS
     result = MailedResult(parts, vote, facts)
     publications = result.publications
-    result = replace(result, roll_call=find_roll_call(client, publications[0], whole=False))
+    finder = LoginIdFinder(client, codes)
+    roll_call = find_roll_call(client, publications[0], whole=False, finder=finder)
+    result = replace(result, roll_call=roll_call)
     changes = "".join(counted.casting_vote for part in publications for counted in part.results)
     if vote.is_set:
         described, _ = describe_vote(client, vote)

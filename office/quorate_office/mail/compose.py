@@ -13,6 +13,7 @@ import jinja2
 from markupsafe import Markup
 
 from quorate_common.messages import Message
+from quorate_counting.definition import repeats_wording
 from quorate_counting.display import visible
 from quorate_office.i18n import translations
 from quorate_office.letters.mailing import LetterElection, Mailing
@@ -133,10 +134,17 @@ class Composer:
 
         text, subject = self._wording.reworded(words.text, words.subject)
         self._subject = subject.strip() or self._standard("subject")
+        decision = self._election.decision
+        gettext = translations(language, mailing.conventions).gettext
+        if decision and ballot_wording and repeats_wording(self._title, ballot_wording[0]):
+            self._title = decision.heading(gettext)  # below the subject, the wording stands once
         own_paragraphs = [part.strip("\n") for part in text.split("\n\n") if part.strip()]
         self._opening = own_paragraphs or [self._standard("text")]
         if own_paragraphs and kind == Kind.CANCELLATION:  # nobody may miss that
             self._opening.insert(0, self._standard("text"))
+        if decision and decision.committee:
+            label = gettext("Board or committee") + self._text("colon")
+            self._opening.append(f"{label} {one_line(decision.committee)}")
         self._details = [paragraph for paragraph in self._detail_paragraphs() if paragraph]
 
     def _standard(self, part: str) -> str:

@@ -44,6 +44,9 @@ class SingleKind(StrEnum):
     """It tells the officer that the count waits for the papers."""
     PROXY_REQUEST = "proxy-request"
     PROXY_HOLDER = "proxy-holder"
+    COMMITTEE_LEFT = "committee-left"
+    COMMITTEE_ADDRESS = "committee-address"
+    """It goes to the former address of a committee's member."""
     TRUSTEE_TURN = "trustee-turn"
     OFFICER_TURN = "officer-turn"
     """It tells the officer that the trustees wait for them."""
@@ -53,7 +56,13 @@ class SingleKind(StrEnum):
     @property
     def is_for_members(self) -> bool:
         """Whether its recipients are login ids."""
-        return self in {SingleKind.PAPER_MARK, SingleKind.PROXY_REQUEST, SingleKind.PROXY_HOLDER}
+        return self in {
+            SingleKind.PAPER_MARK,
+            SingleKind.PROXY_REQUEST,
+            SingleKind.PROXY_HOLDER,
+            SingleKind.COMMITTEE_LEFT,
+            SingleKind.COMMITTEE_ADDRESS,
+        }
 
 
 class State(StrEnum):

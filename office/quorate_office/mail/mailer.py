@@ -58,6 +58,7 @@ from quorate_office.mail.sending import Ending, Progress, SendLoop
 from quorate_office.mail.tracking import Tracking
 from quorate_office.mail.writer import Writer
 from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.results.decisions import describe_decision
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.credentials import CodeList, open_codes
 from quorate_office.roll.directory import Directory
@@ -357,6 +358,9 @@ class Mailer(Carrier, Reminders, Tracking):
         subject = find_subject(client, request.election, request.kind, codes)
         if not subject.is_verified:
             subject = replace(subject, is_verified=is_set_up_in(self._folder, subject.election))
+        if not subject.election.groups and not subject.election.meeting:  # it may have named voters
+            label = describe_decision(client, request.election, self.organisation.time_zone)
+            subject = replace(subject, election=replace(subject.election, decision=label))
         is_final = bool(subject.publications)
         return _Voters(subject, address_book(client, codes, subject.election, is_final=is_final))
 

@@ -42,6 +42,7 @@ from quorate_office.publishing import find_publication
 from quorate_office.results.accepted_names import accepted_names
 from quorate_office.results.annulments import read_annulment
 from quorate_office.results.desk_facts import read_desk_facts
+from quorate_office.results.login_ids import LoginIdFinder
 from quorate_office.results.member_changes import count_member_changes
 from quorate_office.results.rounds import with_later_rounds
 from quorate_office.results.tellers import tellers_of
@@ -65,6 +66,8 @@ class NamedBallot(NamedTuple):
         answers: one for each question, which may be `SPOILT`. None if they did not vote.
         holder: the name of the person who held their proxy.
         weight: their weight when the vote opened.
+        login_id: what stands beside a name that could mislead; see `results.login_ids`.
+        holder_login_id: the same for the holder.
     """
 
     number: int
@@ -73,6 +76,8 @@ class NamedBallot(NamedTuple):
     holder: str = ""
     on_paper: bool = False
     weight: int = 1
+    login_id: str = ""
+    holder_login_id: str = ""
 
 
 class VoteRecord(NamedTuple):
@@ -217,7 +222,11 @@ def read_minutes(  # noqa: PLR0913 - some only choose the wording
 ) -> Minutes:
     """Return a meeting's minutes. `codes` adds the members' own numbers. Raises NotFound."""
     meeting, attendance = read_attendance(client, folder, codes, name)
-    reader = _VoteReader(client, folder, meeting, distinct_names(attendance), language, region)
+    login_ids = dict[int, str]()
+    if any(vote.draft.roll_call for vote in meeting.votes):
+        login_ids = LoginIdFinder(client, codes).find_by_number(_people(attendance))
+    names = distinct_names(attendance)
+    reader = _VoteReader(client, folder, meeting, names, language, region, login_ids)
     records = [reader.read(number, vote) for number, vote in enumerate(meeting.votes, 1)]
     labels = vote_numbers(meeting)
     instructed = instructed_ballots(client, folder, meeting)
@@ -254,6 +263,7 @@ class _VoteReader:
     names: Mapping[int, str]
     language: str
     region: str
+    login_ids: Mapping[int, str]
 
     def read(self, number: int, vote: MeetingVote) -> VoteRecord:
         """Return a vote with its result, tellers and roll call, or with why it was annulled."""
@@ -286,11 +296,15 @@ class _VoteReader:
 
     def _read_roll_call(self, vote: MeetingVote) -> list[NamedBallot]:
         entitled = self.client.get_entitled(self.meeting.name, vote.name)
-        holders = {proxy.member: self._name(proxy.holder) for proxy in entitled.proxies}
+        holders = {proxy.member: proxy.holder for proxy in entitled.proxies}
         rows = {row.member: row for row in self.client.list_roll_call(vote.name)}
         ballots = list[NamedBallot]()
         for number in entitled.voters.values():
-            ballot = NamedBallot(number, self._name(number), None, holders.get(number, ""))
+            ballot = NamedBallot(number, self._name(number), None)
+            ballot = ballot._replace(login_id=self.login_ids.get(number, ""))
+            if holder := holders.get(number):
+                holder_login_id = self.login_ids.get(holder, "")
+                ballot = ballot._replace(holder=self._name(holder), holder_login_id=holder_login_id)
             ballot = ballot._replace(weight=entitled.weights.get(number, 1))
             if number in rows:
                 answers = cast("Sequence[Answer | int]", from_json(rows[number].vote))
@@ -333,12 +347,18 @@ def _annulled_hands(meeting: Meeting, vote: MeetingVote, log: AuditLog) -> Hands
     return None
 
 
-def distinct_names(attendance: Sequence[Attendee]) -> dict[int, str]:
-    """Return each attendee's and holder's name, by number. Namesakes get their member number."""
+def _people(attendance: Sequence[Attendee]) -> set[Member]:
+    """Return the attendees and their holders."""
     members = set[Member]()
     for attendee in attendance:
         members.add(attendee.member)
         members.update(proxy.holder for proxy in attendee.proxies)
+    return members
+
+
+def distinct_names(attendance: Sequence[Attendee]) -> dict[int, str]:
+    """Return each attendee's and holder's name, by number. Namesakes get their member number."""
+    members = _people(attendance)
     uses = Counter(name_key(member.display_name) for member in members)
     names = dict[int, str]()
     for member in members:

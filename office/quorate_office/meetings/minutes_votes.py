@@ -8,6 +8,7 @@ from quorate_counting.display import isolated
 from quorate_counting.publishing.sentences import Translate, display_names, join_names
 from quorate_office.meetings.minutes import NamedBallot, VoteRecord
 from quorate_office.results.answer_lines import AnswerLine, answer_line
+from quorate_office.results.login_ids import describe_login_id
 
 _AFTERWARDS_US = 5 * 60 * 1_000_000
 """A show of hands that is entered sooner than this was entered on the spot."""
@@ -130,9 +131,14 @@ def roll_call_lines(
 def _describe_voter(
     ballot: NamedBallot, gettext: Translate, weigh: Callable[[int], str] | None
 ) -> str:
-    remarks = [] if weigh is None else [weigh(ballot.weight)]
+    remarks = [describe_login_id(ballot.login_id, gettext)] if ballot.login_id else []
+    if weigh is not None:
+        remarks.append(weigh(ballot.weight))
     if ballot.holder:
-        remarks.append(gettext("represented by {}").format(isolated(ballot.holder)))
+        holder = isolated(ballot.holder)
+        if ballot.holder_login_id:
+            holder += f" ({describe_login_id(ballot.holder_login_id, gettext)})"
+        remarks.append(gettext("represented by {}").format(holder))
     if ballot.on_paper:
         remarks.append(gettext("on paper"))
     name = isolated(ballot.name)

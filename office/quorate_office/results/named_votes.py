@@ -10,13 +10,16 @@ from quorate_counting.display import isolated
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.report import NamedVotes
 from quorate_counting.publishing.sentences import Translate, format_weight
+from quorate_office.results.login_ids import LoginIdFinder, describe_login_id
 from quorate_office.results.roll_call import Entry, RollCall, read_roll_call
 
 MAX_LISTED = 1000
 """The most names in a mail or on a desk page, in all questions together. Printouts have all."""
 
 
-def find_roll_call(client: Client, publication: Publication, *, whole: bool) -> RollCall | None:
+def find_roll_call(
+    client: Client, publication: Publication, *, whole: bool, finder: LoginIdFinder | None = None
+) -> RollCall | None:
     """Return a result's roll call, if it has one. Unless `whole`, a long one has no entries."""
     if not publication.definition.roll_call or publication.heading:  # that of a meeting's vote
         return None
@@ -24,7 +27,7 @@ def find_roll_call(client: Client, publication: Publication, *, whole: bool) -> 
     if not whole and voters * len(publication.results) > MAX_LISTED:
         is_deleted = client.get_election(publication.name).HasField("delete_time")
         return RollCall(is_deleted=is_deleted)
-    return read_roll_call(client, publication.name)
+    return read_roll_call(client, publication.name, finder)
 
 
 def describe_roll_call(
@@ -74,6 +77,8 @@ def _describe_voter(
     """Return a name with its remarks. `weight_unit` is None if weights do not count."""
     name = gettext("name erased") if entry.is_erased else quote(entry.display_name)
     remarks = list[str]()
+    if entry.shown_login_id:
+        remarks.append(describe_login_id(entry.shown_login_id, gettext, quote))
     if weight_unit is not None and not entry.is_erased:  # an erasure drops the weight
         remarks.append(format_weight(entry.weight, weight_unit, gettext))
     if entry.on_paper:

@@ -17,6 +17,7 @@ from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sentences import Translate, untranslated
 from quorate_office.results.accepted_names import accepted_names
 from quorate_office.results.answer_lines import AnswerLine, answer_line
+from quorate_office.results.login_ids import LoginIdFinder
 from quorate_proto.signing.encoding import from_json
 from quorate_proto.signing.folding import fold
 from quorate_proto.v1.election_pb2 import Election
@@ -32,6 +33,7 @@ class Entry(NamedTuple):
 
     Attributes:
         answers: one for each question, or None if they did not vote. A number is a spoilt answer.
+        shown_login_id: what stands beside the name, if that alone could mislead; see `login_ids`.
     """
 
     login_id: str
@@ -40,6 +42,7 @@ class Entry(NamedTuple):
     answers: Sequence[Answer | int] | None
     is_erased: bool = False
     on_paper: bool = False
+    shown_login_id: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,10 +81,13 @@ class RollCall:
         return [(line.label, voters[line]) for line in sorted(voters)]
 
 
-def read_roll_call(client: Client, name: str) -> RollCall | None:
+def read_roll_call(
+    client: Client, name: str, finder: LoginIdFinder | None = None
+) -> RollCall | None:
     """Return an election's roll call (any officer). Raises NotFound.
 
     It is None until the close, for an annulled election, a meeting's vote, and any other election.
+    Pass a `finder` that has the officers' code list, if there is one.
     """
     details = client.get_election_details(name, as_officer=True)
     election = details.election
@@ -95,6 +101,9 @@ def read_roll_call(client: Client, name: str) -> RollCall | None:
     with suppress(NotFound):  # the ballots may have been deleted just now
         for voter in client.list_entries(election.electorate):
             entries.append(_entry(voter, votes.pop(voter.number, None)))
+    finder = finder or LoginIdFinder(client, None)
+    shown = finder.find([(entry.login_id, entry.display_name) for entry in entries])
+    entries = [entry._replace(shown_login_id=shown.get(entry.login_id, "")) for entry in entries]
     entries.sort(key=lambda entry: (fold(entry.display_name), entry.login_id))
 
     if len(entries) < election.turnout.eligible or votes:

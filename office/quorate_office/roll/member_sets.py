@@ -5,23 +5,15 @@ Rule 2. A set has its members by roll number, which a new name or group does not
         member's number is never used again. So they leave every set, and stay out if they return.
 """
 
-import secrets
-import sqlite3
-from collections.abc import Callable, Collection, Sequence
-from functools import partial
+from collections.abc import Collection, Mapping, Sequence
 from typing import NamedTuple
 
+from quorate_client import ActionOutcome
 from quorate_client.errors import local_error
-from quorate_common import sample_members
-from quorate_counting.display import visible
+from quorate_common.data_format import DataFormat
 from quorate_office.roll.directory import Directory, Member
-from quorate_office.store.locks import retrying
+from quorate_proto.signing.encoding import to_base64
 from quorate_proto.signing.folding import fold
-
-MAX_SETS = 100
-MAX_SET_MEMBERS = 1000
-MAX_SET_NAME_CHARS = 60
-_ID_BYTES = 8
 
 
 class MemberSet(NamedTuple):
@@ -33,7 +25,7 @@ class MemberSet(NamedTuple):
 
 
 class MemberSets:
-    """The sets of one member list. Everything raises LocalError, and is safe to repeat."""
+    """The sets of one member list. `committees.membership` changes them. Raises LocalError."""
 
     def __init__(self, directory: Directory) -> None:
         self._directory = directory
@@ -49,62 +41,26 @@ class MemberSets:
         """Return one set."""
         return MemberSet(set_id, self._name(set_id), self._members(set_id))
 
-    def create(self, name: str) -> str:
-        """Make an empty set, unless one has this name. Returns the set's id."""
-        name = _checked_name(name)
+    def log_decision(
+        self, draft: str, electorate_id: bytes, logins: Collection[str], committee: str
+    ) -> None:
+        """Note a decision's committee in the audit log, just before the announcement.
 
-        def insert(database: sqlite3.Connection) -> None:
-            if self._id_of(name):
-                return
-            [(count,)] = database.execute("SELECT count(*) FROM member_sets")
-            if count >= MAX_SETS:
-                problem = f"there can be at most {MAX_SETS} sets; delete one first"
-                raise local_error(problem, code="sets-too-many", most=MAX_SETS)
-            row = (secrets.token_hex(_ID_BYTES), name)
-            database.execute("INSERT INTO member_sets VALUES (?, ?)", row)
+        Without a `committee`, the voters' login ids find it.
+        """
+        committee = committee or self._name_of(logins)
+        if committee:
+            fields = {"committee": committee, "electorate": to_base64(electorate_id), "name": draft}
+            log_action(self._directory, "committee-decides", fields)
 
-        self._change(insert)
-        return self._id_of(name)
-
-    def rename(self, set_id: str, name: str) -> None:
-        """Give a set another name."""
-        name = _checked_name(name)
-
-        def update(database: sqlite3.Connection) -> None:
-            if self._id_of(name) not in {"", set_id}:
-                problem = f"there is a set named {name} already; choose another name"
-                raise local_error(problem, code="set-name-taken", name=name)
-            database.execute("UPDATE member_sets SET name = ? WHERE id = ?", (name, set_id))
-
-        self._change(update)
-
-    def delete(self, set_id: str) -> None:
-        """Delete a set. Elections that took their voters from it keep them."""
-
-        def delete_rows(database: sqlite3.Connection) -> None:
-            database.execute("DELETE FROM set_members WHERE member_set = ?", (set_id,))
-            database.execute("DELETE FROM member_sets WHERE id = ?", (set_id,))
-
-        self._change(delete_rows)
-
-    def add(self, set_id: str, logins: Collection[str]) -> None:
-        """Add members by their login ids. If one of them cannot be added, none is."""
-        rows = [(set_id, login, self._number_of(login)) for login in logins]
-
-        def insert(database: sqlite3.Connection) -> None:
-            self._name(set_id)  # another desk may have deleted the set
-            present = {member.login_id for member in self._members(set_id)}
-            if len(present.union(logins)) > MAX_SET_MEMBERS:
-                problem = f"a set has at most {MAX_SET_MEMBERS} members; use a group for more"
-                raise local_error(problem, code="set-too-large", most=MAX_SET_MEMBERS)
-            database.executemany("REPLACE INTO set_members VALUES (?, ?, ?)", rows)
-
-        self._change(insert)
-
-    def remove(self, set_id: str, login: str) -> None:
-        """Take a member out of a set."""
-        delete = "DELETE FROM set_members WHERE member_set = ? AND login = ?"
-        self._change(lambda database: database.execute(delete, (set_id, login)))
+    def _name_of(self, logins: Collection[str]) -> str:
+        """Return the name of the only set that has exactly these members, or ""."""
+        names = [
+            member_set.name
+            for member_set in self.all()
+            if {member.login_id for member in member_set.members} == set(logins)
+        ]
+        return names[0] if len(names) == 1 else ""
 
     def _name(self, set_id: str) -> str:
         rows = self._store.query("SELECT name FROM member_sets WHERE id = ?", (set_id,))
@@ -112,46 +68,23 @@ class MemberSets:
             raise local_error("this set does not exist; choose another one", code="set-unknown")
         return str(rows[0][0])
 
-    def _id_of(self, name: str) -> str:
-        """Return the id of the set with this name, whatever its case and accents, or ""."""
-        for set_id, stored_name in self._store.query("SELECT id, name FROM member_sets"):
-            if fold(stored_name) == fold(name):
-                return str(set_id)
-        return ""
-
     def _members(self, set_id: str) -> list[Member]:
         rows = self._store.query("SELECT number FROM set_members WHERE member_set = ?", (set_id,))
         members = self._directory.by_numbers(number for (number,) in rows).values()
         return sorted(members, key=lambda member: (fold(member.display_name), member.login_id))
 
-    def _number_of(self, login: str) -> int:
-        member = self._directory.get(login)
-        if member is None or not _may_join(member):
-            problem = f"{login} is not on the member list; add them there first"
-            raise local_error(problem, code="set-member-unknown", name=login)
-        return member.number
 
-    def _change(self, change: Callable[[sqlite3.Connection], object]) -> None:
-        retrying(partial(self._in_transaction, change))
+def log_action(
+    directory: Directory, what: str, fields: Mapping[str, object], action_id: bytes | None = None
+) -> None:
+    """Write an action about a committee to the audit log. Raises QuorateError.
 
-    def _in_transaction(self, change: Callable[[sqlite3.Connection], object]) -> None:
-        self._store.migrate()
-        if not self._store.is_on_disk:
-            raise local_error("import the member list first", code="set-without-list")
-        with self._store.transaction() as database:
-            change(database)
-
-
-def _may_join(member: Member) -> bool:
-    """Return whether a member can be in a set: they are on the signed roll, and no sample."""
-    return bool(member.number) and member.group != sample_members.GROUP
-
-
-def _checked_name(typed: str) -> str:
-    name = " ".join(typed.split())
-    if len(name) > MAX_SET_NAME_CHARS or visible(name) != name:
-        problem = f"enter one line of text, with at most {MAX_SET_NAME_CHARS} characters"
-        raise local_error(problem, code="setting-not-a-line", most=MAX_SET_NAME_CHARS)
-    if not fold(name):
-        raise local_error("enter a name for the set, such as Board", code="set-name-missing")
-    return name
+    Until an upgrade has enabled data format 10, the nodes know none, and nothing is written.
+    """
+    if directory.head.data_format < DataFormat.V10:
+        return
+    outcome = directory.client.submit_action(what, fields, act_id=action_id).outcome
+    # Without its draft, a decision's announcement fails too, and says why.
+    if outcome not in {ActionOutcome.DONE, ActionOutcome.DRAFT_NOT_FOUND}:
+        problem = "the audit log did not take this change, so it was not made"
+        raise local_error(problem, code="set-not-logged")

@@ -1246,6 +1246,7 @@ class Decision(_message.Message):
     YEAR_FIELD_NUMBER: _builtins.int
     NUMBER_FIELD_NUMBER: _builtins.int
     ELECTORATE_FIELD_NUMBER: _builtins.int
+    COMMITTEE_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     """of its election"""
     year: _builtins.int
@@ -1254,6 +1255,8 @@ class Decision(_message.Message):
     """within that year, from 1. Annulled and deleted decisions keep theirs"""
     electorate: _builtins.bytes
     """its id"""
+    committee: _builtins.str
+    """from the action "committee-decides"; empty without one"""
     def __init__(
         self,
         *,
@@ -1261,10 +1264,11 @@ class Decision(_message.Message):
         year: _builtins.int = ...,
         number: _builtins.int = ...,
         electorate: _builtins.bytes = ...,
+        committee: _builtins.str = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["electorate", b"electorate", "name", b"name", "number", b"number", "year", b"year"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["committee", b"committee", "electorate", b"electorate", "name", b"name", "number", b"number", "year", b"year"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -119,6 +119,13 @@ class OfficeServiceStub:
     remark     {"name", "text": 1 to 500 bytes}                   Shows a text beside the published result; that of a
                                                                   sealed election must be confirmed. At most 20.
 
+    About boards and committees, from data format 10 on. No election's record has their rows.
+    committee          {"change", "committee": its name, ["former"], ["members": numbers on the roll]}
+                                     Only leaves a row. "change" is "create", "delete", "rename" with "former", or
+                                     with "members" "add", "remove" or "leave", which follows a removal from the roll.
+    committee-decides  {"committee", "electorate": its id, "name"}
+                                     Names the committee of a draft that is about to be announced as a decision.
+
     About sets of elections. No election's record has their rows.
     set          {"name", "terms"}   Stores a set, once its electorates are written and before any part is announced.
                                      The attachment has the terms, as in GetSetResponse, and "terms" their SHA-256.
@@ -310,6 +317,13 @@ class OfficeServiceAsyncStub(OfficeServiceStub):
     This one names a sealed election by "name" too, and no election's record has its row.
     remark     {"name", "text": 1 to 500 bytes}                   Shows a text beside the published result; that of a
                                                                   sealed election must be confirmed. At most 20.
+
+    About boards and committees, from data format 10 on. No election's record has their rows.
+    committee          {"change", "committee": its name, ["former"], ["members": numbers on the roll]}
+                                     Only leaves a row. "change" is "create", "delete", "rename" with "former", or
+                                     with "members" "add", "remove" or "leave", which follows a removal from the roll.
+    committee-decides  {"committee", "electorate": its id, "name"}
+                                     Names the committee of a draft that is about to be announced as a decision.
 
     About sets of elections. No election's record has their rows.
     set          {"name", "terms"}   Stores a set, once its electorates are written and before any part is announced.
@@ -505,6 +519,13 @@ class OfficeServiceServicer(metaclass=_abc_1.ABCMeta):
         This one names a sealed election by "name" too, and no election's record has its row.
         remark     {"name", "text": 1 to 500 bytes}                   Shows a text beside the published result; that of a
                                                                       sealed election must be confirmed. At most 20.
+
+        About boards and committees, from data format 10 on. No election's record has their rows.
+        committee          {"change", "committee": its name, ["former"], ["members": numbers on the roll]}
+                                         Only leaves a row. "change" is "create", "delete", "rename" with "former", or
+                                         with "members" "add", "remove" or "leave", which follows a removal from the roll.
+        committee-decides  {"committee", "electorate": its id, "name"}
+                                         Names the committee of a draft that is about to be announced as a decision.
 
         About sets of elections. No election's record has their rows.
         set          {"name", "terms"}   Stores a set, once its electorates are written and before any part is announced.

@@ -34,7 +34,7 @@ UNPUBLISHED = b"-"
 """The chain that no record holds. Other chains are named by an election hash or a meeting's id."""
 
 _POSITION = attrgetter("position")
-_INDEXED = (b'"what":"annul"}', b'"what":"count"}')
+_INDEXED = (b'"what":"annul"}', b'"what":"count"}', b'"what":"committee-decides"}')
 """The ends of the rows that `last_about` finds. Canonical JSON sorts `what` last."""
 
 
@@ -129,7 +129,7 @@ class AuditLog:
             self._last_about[fields.text("what"), name] = entry
 
     def last_about(self, action_name: str, election_name: str) -> Entry | None:
-        """Return the last row "annul" or "count" that names an election."""
+        """Return the last row "annul", "count" or "committee-decides" that names an election."""
         return self._last_about.get((action_name, election_name))
 
     def has_id(self, action_id: bytes) -> bool:

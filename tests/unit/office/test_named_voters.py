@@ -5,14 +5,16 @@ from unittest.mock import Mock
 
 import pytest
 
-from quorate_client import ActionOutcome, LocalError, LoginId, NotFound
+from quorate_client import ActionOutcome, ActionResult, LocalError, LoginId, NotFound
 from quorate_common import sample_members
+from quorate_common.data_format import LATEST_FORMAT, DataFormat
 from quorate_office.committees import decisions
+from quorate_office.committees.membership import Committees
 from quorate_office.organisation.mail_account import SettingError
 from quorate_office.roll import named_voters
 from quorate_office.roll.credentials import codes_in
 from quorate_office.roll.directory import Member
-from quorate_office.roll.member_sets import MemberSet, MemberSets
+from quorate_office.roll.member_sets import MemberSet
 from quorate_office.store.database import Store
 from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.roll_pb2 import Voter
@@ -98,10 +100,12 @@ def test_copy_of_an_election_is_refused_once_its_voters_have_left(lookup):
 @pytest.fixture
 def member_sets(directory, tmp_path):
     """It has the empty set "Board"."""
+    directory.head.data_format = LATEST_FORMAT
+    directory.client.submit_action.return_value = ActionResult(ActionOutcome.DONE)
     directory.by_numbers = lambda numbers: dict.fromkeys(numbers, ANN)
     with Store(tmp_path) as store:
         directory.store = store
-        member_sets = MemberSets(directory)
+        member_sets = Committees(directory)
         member_sets.create("Board")
         yield member_sets
 
@@ -127,6 +131,20 @@ def test_deleted_set_cannot_be_chosen(member_sets):
     member_sets.delete(board.id)
     with pytest.raises(LocalError, match="this set does not exist"):
         member_sets.get(board.id)
+
+
+def test_change_that_the_audit_log_refuses_is_not_made(directory, member_sets):
+    [board] = member_sets.all()
+    directory.client.submit_action.return_value = ActionResult(ActionOutcome.LOG_FULL)
+    with pytest.raises(LocalError, match="the audit log did not take this change"):
+        member_sets.add(board.id, ["ann"])
+    assert member_sets.get(board.id).members == []
+
+
+def test_set_can_be_changed_before_an_upgrade_has_enabled_format_10(directory, member_sets):
+    directory.head.data_format = DataFormat.V9
+    directory.client.submit_action.side_effect = AssertionError("older nodes lack the action")
+    assert member_sets.create("Auditors")
 
 
 def test_two_sets_cannot_have_one_name(member_sets):

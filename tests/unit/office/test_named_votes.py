@@ -10,8 +10,8 @@ from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sentences import untranslated
 from quorate_counting.questions import Question
 from quorate_counting.rules import Headcount
-from quorate_office.committees.register import new_year_offset_s
 from quorate_office.i18n import translations
+from quorate_office.results.decisions import new_year_offset_s
 from quorate_office.results.named_votes import MAX_LISTED, describe_roll_call, find_roll_call
 from quorate_office.results.roll_call import Entry, RollCall
 from quorate_proto.v1.election_pb2 import Election

@@ -24,6 +24,7 @@ COMMON = {"name": "board", "reason": "why", "ends": 0, "opening_days": 3}
 COMMON |= {"layer": 1, "node": 1, "auditor": 1, "question": "fee", "withdrawn": "Ann"}
 COMMON |= {"vote": "no", "member": 1, "holder": 2, "number": 3, "text": "Ann, not Anne"}
 COMMON |= {"marks": 2, "papers": 1}
+COMMON |= {"change": "create", "committee": "Board", "former": "Council", "members": [1, 2]}
 VARIANTS = [
     {},
     {"definition": "x", "to": "ada", "groups": ["staff"]},
@@ -33,6 +34,7 @@ VARIANTS = [
     {"seconds": 90},
     {"seconds": 86_400},
     {"terms": "x", "draft": "x"},
+    *({"change": change} for change in ("rename", "delete", "add", "remove", "leave")),
 ]
 
 

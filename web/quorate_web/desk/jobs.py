@@ -6,7 +6,15 @@ from functools import partial
 
 from quorate_office import sharing
 from quorate_office.folder.pins import pinning
-from quorate_office.jobs import code_list, folder_watch, keys, paper, proxies, proxy_holders
+from quorate_office.jobs import (
+    code_list,
+    committees,
+    folder_watch,
+    keys,
+    paper,
+    proxies,
+    proxy_holders,
+)
 from quorate_office.jobs.nominations import NominationJob
 from quorate_office.jobs.single_mail import SingleMailJob
 from quorate_office.sign_in.attempts import forget_old_attempts
@@ -60,6 +68,8 @@ def _schedule(desk: DeskSite) -> None:
     runner.every("proxies", proxies.POLL_S, follow_up_proxies, exclusive=True)
     tell_holders = partial(proxy_holders.tell_holders, desk.folder, desk.connect, get_mailer)
     runner.every("proxy holders", proxy_holders.POLL_S, tell_holders, exclusive=True)
+    follow_list = partial(committees.follow_member_list, desk.folder, desk.connect, get_mailer)
+    runner.every("committees", committees.POLL_S, follow_list, exclusive=True)
     nominations.schedule(runner)
     SingleMailJob(desk.folder, desk.connect, get_mailer, desk.portal_url).schedule(runner)
     forget_sign_ins = partial(forget_old_attempts, desk.folder)

@@ -19,7 +19,9 @@ from quorate_counting.publishing.publication import Publication
 from quorate_office.i18n import Edge
 from quorate_office.organisation.operator_site import operator_site
 from quorate_office.publishing import with_tellers, word_certificate
+from quorate_office.results.decisions import describe_decision
 from quorate_office.results.desk_facts import read_desk_facts
+from quorate_office.results.login_ids import LoginIdFinder
 from quorate_office.results.named_votes import find_roll_call
 from quorate_office.results.parts import read_parts
 from quorate_office.votes.lookup import look_up_or_none
@@ -79,6 +81,7 @@ def certificate(  # noqa: PLR0913 - one argument per option
         raise typer.BadParameter("a certificate is HTML; for JSON, use `quorate election result`")
     language_tag = language.value if language else document_language(Path())
     stored = readable_settings(Path())
+    registers_zone = stored.time_zone  # --zone must not give a decision another number
     if zone is not None:
         stored = replace(stored, time_zone=zone)
     format_end = partial(stored.format_time, language=language_tag, edge=Edge.UNTIL)
@@ -104,8 +107,12 @@ def certificate(  # noqa: PLR0913 - one argument per option
                 raise rejected("COUNTING")  # its result came just now
         first = results[0]
         roll_call = None
+        decision = None
         if is_officer and isinstance(first, Publication):
-            roll_call = find_roll_call(client, first, whole=True)
+            finder = LoginIdFinder.in_folder(client, Path())
+            roll_call = find_roll_call(client, first, whole=True, finder=finder)
+            if first.definition.is_decision:
+                decision = describe_decision(client, name, registers_zone)
         words = word_certificate(
             vote,
             [with_tellers(client, Path(), result) for result in results],
@@ -115,6 +122,7 @@ def certificate(  # noqa: PLR0913 - one argument per option
             conventions=stored.conventions,
             facts=read_desk_facts(client, Path(), vote),
             roll_call=roll_call,
+            decision=decision,
         )
     page = write_certificate_page(words, language_tag)
     if to is None:

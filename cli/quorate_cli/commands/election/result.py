@@ -175,9 +175,10 @@ def _may_see_names(settings: Settings, publication: Publication) -> bool:
 def _with_names(client: Client, publication: Publication, form: Format) -> bytes:
     """Return the table or the JSON of a roll call, with who voted how."""
     from quorate_cli.output import roll_call as output  # noqa: PLC0415 - few results need these
+    from quorate_office.results.login_ids import LoginIdFinder  # noqa: PLC0415
     from quorate_office.results.roll_call import read_roll_call  # noqa: PLC0415
 
-    roll_call = read_roll_call(client, publication.name)
+    roll_call = read_roll_call(client, publication.name, LoginIdFinder.in_folder(client, Path()))
     if roll_call is None:
         raise rejected("ELECTION_ANNULLED")  # since its result was read
     if form is Format.TABLE:

@@ -22,6 +22,14 @@ SET_MEMBERS = Table(
     key=("member_set", "login"),
     parent="member_sets",
 )
+SET_ADDRESSES = Table(
+    "set_addresses",
+    Holds.PERSONAL,
+    "CREATE TABLE set_addresses (login TEXT PRIMARY KEY, email TEXT NOT NULL);",
+    person="login",
+    key=("login",),
+)
+"""The address that each member of a set was last known to have; see `committees.membership`."""
 LAST_DECISION = Table(
     "last_decision",
     Holds.PLAIN,
@@ -35,4 +43,4 @@ LAST_DECISION = Table(
 )
 """The choices with which the form for the next decision begins."""
 
-TABLES = (MEMBER_SETS, SET_MEMBERS, LAST_DECISION)
+TABLES = (MEMBER_SETS, SET_MEMBERS, SET_ADDRESSES, LAST_DECISION)

@@ -31,6 +31,7 @@ from quorate_record.action_types import (
     CountPapers,
     ElectionAction,
     Extend,
+    NameCommittee,
     Publish,
     PutDraft,
     PutMeeting,
@@ -129,6 +130,7 @@ def _answer_repeat(state: StateStore, act: pb.Act) -> Outcome:
 _NEVER_SHARED = frozenset(
     {"draft", "notice", "remark", "disclose", "drop-electorate", "restore-done", "write-ins"}
     | {"meeting-show", "meeting-code", "meeting-hands", "set", "set-give-up", "reopen"}
+    | {"committee", "committee-decides"}
 )
 """The actions that stay out of every election's record, from format 6 on."""
 _IN_MEETING_CHAIN = frozenset({"meeting", "meeting-open", "meeting-proxy", "meeting-revoke"})
@@ -421,6 +423,16 @@ def _take_over(state: StateStore, election: Election, action: TakeOver, *_: obje
     return Outcome.ACCEPTED
 
 
+def _log_only(*_: object) -> Outcome:
+    """Accept an action whose only effect is its row."""
+    return Outcome.ACCEPTED
+
+
+def _name_committee(state: StateStore, action: NameCommittee, *_: object) -> Outcome:
+    """Accept the row only before the announcement, so that a decision's committee never changes."""
+    return Outcome.ACCEPTED if action.name in state.drafts else Outcome.DRAFT_NOT_FOUND
+
+
 HANDLERS: Mapping[str, Handler[Any]] = {
     "draft": _put_draft,
     "announce": _announce,
@@ -447,6 +459,8 @@ HANDLERS: Mapping[str, Handler[Any]] = {
     "drop-electorate": electorates.drop,
     "set": election_sets.put_set,
     "set-give-up": election_sets.give_up,
+    "committee": _log_only,
+    "committee-decides": _name_committee,
     "paper": _on_election(paper.mark),
     "paper-ballots": _on_election(paper.count_papers),
     "paper-done": _on_election(paper.finish),

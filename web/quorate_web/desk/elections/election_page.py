@@ -36,6 +36,7 @@ from quorate_office.letters.wording import Wording
 from quorate_office.mail.untold import Untold
 from quorate_office.nominations.records import Call, find_call
 from quorate_office.relay.officer import Progress
+from quorate_office.results.decisions import DecisionLabel
 from quorate_office.roll.directory import Member
 from quorate_office.roll.shares.units import weight_unit
 from quorate_office.sealed.election_key import ElectionKey
@@ -43,12 +44,12 @@ from quorate_office.sealed.key_holder import refusal_to_open, wanted_key
 from quorate_office.votes.lookup import look_up
 from quorate_office.votes.vote import Vote, VoteKind
 from quorate_proto.signing.encoding import to_base64
-from quorate_proto.v1.election_pb2 import Decision, Election
+from quorate_proto.v1.election_pb2 import Election
 from quorate_web.desk.elections.code_count import CodeCountCard, code_count_card
 from quorate_web.desk.elections.election_form import usual_end
 from quorate_web.desk.elections.key_backup import backup_name
 from quorate_web.desk.elections.progress import progress_page
-from quorate_web.desk.elections.register import number_of
+from quorate_web.desk.elections.register import label_of
 from quorate_web.desk.elections.relay_state import progress_of, relay_of, trustee_page_hash
 from quorate_web.desk.elections.results import read_named_votes
 from quorate_web.desk.elections.set_page import PartRow, part_rows
@@ -111,7 +112,7 @@ class ElectionPage(Page):
 
     election_status: ElectionStatus
     title: str
-    decision: Decision | None
+    decision: DecisionLabel | None
     """Its number in the register."""
     call: Call | None
     """Its call for nominations."""
@@ -261,7 +262,7 @@ async def _show(
     page = ElectionPage(
         election_status=status,
         title=await _title(ctx, vote),
-        decision=await number_of(ctx, name) if vote.kind == VoteKind.DECISION else None,
+        decision=await label_of(ctx, name) if vote.kind == VoteKind.DECISION else None,
         call=await asyncio.to_thread(find_call, ctx.desk.folder, vote.whole),
         voting_site=site,
         auditors_link=await _auditors_link(ctx, status, site),

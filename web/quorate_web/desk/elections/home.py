@@ -4,7 +4,7 @@ A new organisation sees the way to its first election instead.
 """
 
 import asyncio
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
 from typing import NamedTuple
@@ -18,11 +18,13 @@ from quorate_client import (
     NotFound,
     QuorateError,
 )
+from quorate_counting.publishing.headline import Headline, headline
+from quorate_counting.publishing.question_wording import wording
 from quorate_office.checks.continuous.troubles import Kind, Trouble
-from quorate_office.committees.register import new_year_offset_s
 from quorate_office.elections import practice
 from quorate_office.mail.untold import Untold
 from quorate_office.organisation.settings import Organisation
+from quorate_office.results.decisions import new_year_offset_s
 from quorate_office.votes.draft_files import unannounced_files
 from quorate_office.votes.lookup import announced_names, as_votes, interrupted_sets
 from quorate_office.votes.vote import Vote, VoteKind
@@ -77,6 +79,8 @@ class HomePage(Page):
     others: Sequence[Vote]
     decisions: Sequence[ElectionStatus]
     """The unfinished decisions, and the latest."""
+    outcomes: Mapping[str, Sequence[Headline]]
+    """The different outcomes of each of those that is published, by its name."""
     drafts: Sequence[Draft]
     setups: Sequence[Setup]
     interrupted: Sequence[Vote]
@@ -163,10 +167,12 @@ async def _home_page(
     if not has_members:  # there is nothing to lose yet
         troubles = _without(troubles, {Kind.NO_BACKUP})
     settings_error = _settings_error(ctx)
+    decisions = await _decisions(ctx, announced)
     return HomePage(
         detailed=[status for status in statuses if status is not None],
         others=elections[MAX_DETAILED:],
-        decisions=await _decisions(ctx, announced),
+        decisions=decisions,
+        outcomes={status.vote.name: _outcomes(ctx, status) for status in decisions},
         drafts=drafts,
         setups=[
             Setup(file, written.definition.title, await was_interrupted(ctx, written))
@@ -245,6 +251,17 @@ async def _decisions(ctx: DeskContext, announced: Sequence[Election]) -> list[El
     latest = await ctx.client.list_decisions(page_size=LATEST_DECISIONS, utc_offset_s=offset_s)
     names += [decision.name for decision in latest.decisions if decision.name not in names]
     return await asyncio.gather(*(find_status(ctx, name) for name in names[:MAX_DECISIONS]))
+
+
+def _outcomes(ctx: DeskContext, status: ElectionStatus) -> list[Headline]:
+    publication = status.publication
+    if publication is None or status.state != "PUBLISHED":
+        return []
+    by_word = dict[str, Headline]()
+    for question, result in publication.counted:
+        outcome = headline(wording(publication, question, result, ctx.gettext))
+        by_word[outcome.word] = outcome
+    return list(by_word.values())
 
 
 async def _current_meetings(ctx: DeskContext) -> list[MeetingSummary]:

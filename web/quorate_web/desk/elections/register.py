@@ -9,6 +9,7 @@ from starlette.responses import Response
 from quorate_client import Client
 from quorate_office.committees import register
 from quorate_office.committees.register import Record, Selection
+from quorate_office.results.decisions import DecisionLabel, describe_decision
 from quorate_proto.v1.election_pb2 import Decision
 from quorate_web.desk.long_history import reads_all
 from quorate_web.desk.paging import TablePage, fetch_page
@@ -124,11 +125,10 @@ async def download(ctx: DeskContext) -> Response:
     return Response(content, media_type="text/csv", headers=headers)
 
 
-async def number_of(ctx: DeskContext, name: str) -> Decision | None:
-    """Return the place of a decision in the register."""
-    offset_s = register.new_year_offset_s(ctx.desk.organisation.time_zone)
-    listed = await ctx.client.list_decisions(name=name, utc_offset_s=offset_s)
-    return listed.decisions[0] if listed.decisions else None
+async def label_of(ctx: DeskContext, name: str) -> DecisionLabel | None:
+    """Return an election's number in the register and its committee, if it is a decision."""
+    zone = ctx.desk.organisation.time_zone
+    return await ctx.desk.run(lambda client: describe_decision(client, name, zone))
 
 
 def _selection(ctx: DeskContext, client: Client) -> Selection:

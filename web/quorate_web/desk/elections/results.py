@@ -5,18 +5,23 @@ from functools import partial
 
 from starlette.responses import Response
 
+from quorate_client import Client
 from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH, Certificate
 from quorate_counting.publishing.parts import AwaitedPart, PartResult
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.report import NamedVotes, Report
 from quorate_counting.publishing.sentences import Translate
 from quorate_office.publishing import with_tellers
+from quorate_office.results.decisions import with_label
 from quorate_office.results.desk_facts import read_desk_facts
+from quorate_office.results.login_ids import LoginIdFinder
 from quorate_office.results.named_votes import describe_roll_call, find_roll_call
 from quorate_office.results.parts import read_parts
 from quorate_office.results.reports import certify, report_on
+from quorate_office.results.roll_call import RollCall
 from quorate_office.votes.lookup import look_up
-from quorate_office.votes.vote import Vote
+from quorate_office.votes.vote import Vote, VoteKind
+from quorate_web.desk.elections.register import label_of
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.page import Page
 from quorate_web.server.phrasing import phrasing_in
@@ -80,6 +85,8 @@ async def certificate(ctx: DeskContext) -> Response:
     first = report.parts[0].publication
     named_votes = await read_named_votes(ctx, first, phrasing.gettext, whole=True)
     words = certify(vote, report.with_named_votes(named_votes), organisation, phrasing)
+    if vote.kind == VoteKind.DECISION:
+        words = with_label(words, await label_of(ctx, name), phrasing.gettext)
     page = CertificatePage(
         name=name, certificate=words, written_in=language, organisation=organisation
     )
@@ -92,8 +99,12 @@ async def read_named_votes(
     """Return who voted how in each question, if this is the result of a roll call."""
     if publication is None or not publication.definition.roll_call:
         return []
-    roll_call = await ctx.desk.run(partial(find_roll_call, publication=publication, whole=whole))
-    return describe_roll_call(roll_call, publication, gettext)
+
+    def read(client: Client) -> RollCall | None:
+        finder = LoginIdFinder.in_folder(client, ctx.desk.folder)
+        return find_roll_call(client, publication, whole=whole, finder=finder)
+
+    return describe_roll_call(await ctx.desk.run(read), publication, gettext)
 
 
 async def _published_parts(ctx: DeskContext, vote: Vote, language: str) -> list[PartResult]:

@@ -50,7 +50,7 @@ KINDS = {kind.value: kind for kind in Kind if kind != Kind.NOTICE}
 MAX_ELECTIONS_SHOWN = 30
 _SETTLE_S = 1.0
 """How long a response waits for a run. Short ones then show no progress bar."""
-_PAGES_WITH_RETRY = frozenset({"/election", "/meeting", "/nominations"})
+_PAGES_WITH_RETRY = frozenset({"/election", "/meeting", "/nominations", "/roll/sets"})
 
 
 @dataclass(frozen=True, slots=True)

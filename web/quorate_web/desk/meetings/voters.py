@@ -26,6 +26,8 @@ from quorate_office.meetings import turnout, votes, weighting
 from quorate_office.paper import Poll, marking
 from quorate_office.results.accepted_names import accepted_names
 from quorate_office.results.answer_lines import describe_reviewed_answer
+from quorate_office.results.login_ids import LoginIdFinder, describe_login_id
+from quorate_office.roll.directory import Directory
 from quorate_record.write_in_review import Accepted
 from quorate_web.desk.meetings.meeting_request import read_names
 from quorate_web.desk.request import DeskContext
@@ -142,7 +144,9 @@ async def read_roll_call(ctx: DeskContext, meeting: Meeting) -> list[tuple[str, 
         return []
     rows = await ctx.client.list_roll_call(vote.name)
     entitled = await ctx.client.get_entitled(meeting.name, vote.name)
-    unlisted = await _read_named(ctx, meeting, entitled, set(entitled.voters.values()))
+    unlisted = await _read_named(
+        ctx, meeting, entitled, set(entitled.voters.values()), with_login_ids=True
+    )
     if weighting.names_weights(meeting, vote):
         for number, member in unlisted.items():
             unlisted[number] = member._replace(weight=entitled.weights.get(number, 1))
@@ -176,17 +180,31 @@ def _describe(
 
 
 async def _read_named(
-    ctx: DeskContext, meeting: Meeting, entitled: EntitledSet, members: Collection[int]
+    ctx: DeskContext,
+    meeting: Meeting,
+    entitled: EntitledSet,
+    members: Collection[int],
+    *,
+    with_login_ids: bool = False,
 ) -> dict[int, Named]:
     """Return these members with their holders, by number. An unknown name is the number."""
     holders = {proxy.member: proxy.holder for proxy in entitled.proxies if proxy.member in members}
     numbers = {*members, *holders.values()}
     names = {number: str(number) for number in numbers}
     names |= await read_names(ctx, meeting, numbers)
+    if with_login_ids:
+        login_ids = await ctx.desk.members(partial(_find_login_ids, numbers=numbers))
+        for number, login_id in login_ids.items():
+            names[number] += f" ({describe_login_id(login_id, ctx.gettext, quote=str)})"
     return {
         member: Named(names[member], names[holders[member]] if member in holders else "")
         for member in members
     }
+
+
+def _find_login_ids(directory: Directory, numbers: Collection[int]) -> dict[int, str]:
+    finder = LoginIdFinder(directory.client, directory.codes)
+    return finder.find_by_number(directory.by_numbers(numbers).values())
 
 
 def _by_name(members: Iterable[Named]) -> list[Named]:

@@ -1,12 +1,16 @@
 """Desk views of the named sets of members, such as a board."""
 
+import asyncio
 from collections.abc import Sequence
 from dataclasses import dataclass
 
 from starlette.responses import Response
 
+from quorate_office.committees.membership import MAX_SET_NAME_CHARS, Committees
+from quorate_office.mail.committee_notices import MAIL_PREFIX
+from quorate_office.mail.singles import SingleMail, read_single_mail
 from quorate_office.roll.directory import Directory, Found, Member
-from quorate_office.roll.member_sets import MAX_SET_NAME_CHARS, MemberSet, MemberSets
+from quorate_office.roll.member_sets import MemberSet, MemberSets
 from quorate_web.desk.paging import TablePage, fetch_page
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.page import Page
@@ -20,6 +24,8 @@ class SetsPage(Page):
     template = "desk/members/sets.html"
 
     member_sets: Sequence[MemberSet]
+    unsent: Sequence[SingleMail]
+    """The mails about changes that could not be sent, the oldest first."""
     max_name_chars: int = MAX_SET_NAME_CHARS
 
 
@@ -39,7 +45,13 @@ class SetPage(Page):
 async def overview(ctx: DeskContext) -> Response:
     """List the sets."""
     member_sets = await ctx.desk.members(lambda directory: MemberSets(directory).all())
-    return ctx.render_page(SetsPage(member_sets=member_sets))
+    singles = await asyncio.to_thread(read_single_mail, ctx.desk.folder, None)
+    unsent = [
+        single
+        for single in singles
+        if single.batch.election.startswith(MAIL_PREFIX) and (single.failed or single.problem)
+    ]
+    return ctx.render_page(SetsPage(member_sets=member_sets, unsent=unsent))
 
 
 @desk_page
@@ -68,7 +80,7 @@ def _read_page(ctx: DeskContext, directory: Directory) -> SetPage:
 async def create(ctx: DeskContext) -> Response:
     """Make a set, and go on to its members."""
     name = ctx.form.text("name")
-    set_id = await ctx.desk.members(lambda directory: MemberSets(directory).create(name))
+    set_id = await ctx.desk.members(lambda directory: Committees(directory).create(name))
     return redirect("/roll/set", set=set_id)
 
 
@@ -77,7 +89,7 @@ async def add(ctx: DeskContext) -> Response:
     """Add the members whose boxes are ticked."""
     set_id = ctx.form.value("set")
     logins = ctx.filled.get("member", ())
-    await ctx.desk.members(lambda directory: MemberSets(directory).add(set_id, logins))
+    await ctx.desk.members(lambda directory: Committees(directory).add(set_id, logins))
     return redirect("/roll/set", set=set_id)
 
 
@@ -86,7 +98,7 @@ async def remove(ctx: DeskContext) -> Response:
     """Take one member out of a set."""
     set_id = ctx.form.value("set")
     login = ctx.form.value("member")
-    await ctx.desk.members(lambda directory: MemberSets(directory).remove(set_id, login))
+    await ctx.desk.members(lambda directory: Committees(directory).remove(set_id, login))
     return redirect("/roll/set", set=set_id)
 
 
@@ -95,7 +107,7 @@ async def rename(ctx: DeskContext) -> Response:
     """Give a set another name."""
     set_id = ctx.form.value("set")
     name = ctx.form.text("name")
-    await ctx.desk.members(lambda directory: MemberSets(directory).rename(set_id, name))
+    await ctx.desk.members(lambda directory: Committees(directory).rename(set_id, name))
     return redirect("/roll/set", set=set_id)
 
 
@@ -105,5 +117,5 @@ async def delete(ctx: DeskContext) -> Response:
     set_id = ctx.form.value("set")
     if not confirmed(ctx):
         return redirect("/roll/set", set=set_id)
-    await ctx.desk.members(lambda directory: MemberSets(directory).delete(set_id))
+    await ctx.desk.members(lambda directory: Committees(directory).delete(set_id))
     return redirect("/roll/sets")

@@ -1,14 +1,18 @@
 """The audit log page. Signatures are verified on this machine."""
 
 from collections.abc import Collection, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import NamedTuple
+from typing import NamedTuple, cast
 
 from starlette.responses import Response
 
-from quorate_client import AuditLog, AuditLogEntry
+from quorate_client import AuditLog, AuditLogEntry, LocalError
 from quorate_client.api.audit_log import log_to_json, sealed_names, with_election_names
+from quorate_office.results.login_ids import LoginIdFinder, describe_login_id
+from quorate_office.roll.directory import Directory
+from quorate_office.roll.former_names import stored_names
 from quorate_office.votes.lookup import names_in_log
 from quorate_proto.signing.encoding import to_base64, to_json
 from quorate_record.action_types import describe_action
@@ -53,11 +57,12 @@ async def log(ctx: DeskContext) -> Response:
         actions = _about(actions, wanted, names)
     table = paginate(ctx, actions[::-1])
     shown = with_election_names(replace(audit_log, actions=table.rows), names)
+    members = await _committee_members(ctx, shown.actions)
     page = AuditLogPage(
         audit_log=audit_log,
         fingerprint=to_base64(audit_log.root),
         election_name=election_name,
-        rows=[AuditLogRow(action, _describe(action)) for action in shown.actions],
+        rows=[AuditLogRow(action, _describe(action, members)) for action in shown.actions],
         page=table,
         invalid_count=sum(1 for action in audit_log.actions if action.error),
         signed_count=sum(1 for action in audit_log.actions if action.signed),
@@ -91,7 +96,39 @@ async def _sealed_names(ctx: DeskContext) -> dict[str, str]:
     return sealed_names([election async for election in elections])
 
 
-def _describe(action: AuditLogEntry) -> Text:
+async def _committee_members(ctx: DeskContext, actions: Sequence[AuditLogEntry]) -> dict[int, str]:
+    """Return the names of the members in rows about committees. A row has only their numbers."""
+    numbers = {number for action in actions for number in _member_numbers(action)}
+    if not numbers:
+        return {}
+
+    def read(directory: Directory) -> dict[int, str]:
+        named = stored_names(directory.codes, directory.head.cluster, numbers).values()
+        finder = LoginIdFinder(directory.client, directory.codes)
+        logins = finder.find([(name.login, name.display_name) for name in named])
+        names = dict[int, str]()
+        for name in named:
+            names[name.number] = name.display_name
+            if name.login in logins:
+                login_id = describe_login_id(logins[name.login], ctx.gettext, quote=str)
+                names[name.number] += f" ({login_id})"
+        return names
+
+    with suppress(LocalError):  # the log is shown without the store too
+        return await ctx.desk.members(read)
+    return {}
+
+
+def _member_numbers(action: AuditLogEntry) -> Sequence[int]:
+    if action.what != "committee":
+        return ()
+    return cast("Sequence[int]", action.object.get("members", ()))
+
+
+def _describe(action: AuditLogEntry, members: Mapping[int, str]) -> Text:
     """Describe an action in words, including one that only a newer cluster knows."""
-    described = describe_action(action.what, action.object)
+    fields = dict(action.object)
+    if numbers := _member_numbers(action):
+        fields["members"] = ", ".join(members.get(number, f"#{number}") for number in numbers)
+    described = describe_action(action.what, fields)
     return Text(*described) if described else Text(action.what)
