@@ -469,7 +469,5 @@ def _read_flag(fields: Mapping[str, object], name: str) -> bool:
 
 def repeats_wording(title: str, wording: str) -> bool:
     """Return whether a title is only a question's wording, whole or cut off."""
-    line = " ".join(wording.split())
-    if title.endswith("…"):
-        return line.startswith(title.removesuffix("…"))
-    return line.rstrip(".") == title.rstrip(".")
+    beginning = title.rstrip(".… ")
+    return bool(beginning) and " ".join(wording.split()).startswith(beginning)

@@ -1,14 +1,20 @@
 """What members and officers read about a vote that was annulled after its count."""
 
+from email import message_from_bytes, policy
 from pathlib import Path
 
 import pytest
 
 from quorate_counting.publishing.sentences import untranslated
+from quorate_office.mail import Kind, Mailer, Request
+from quorate_office.organisation.settings import Organisation
 from quorate_office.results.annulments import find_annulment
+from support.clubs.board import YES, Board
 from support.clubs.invited import MEMBERS, MOTION, USUAL, invited_club
-from support.nodes.cluster import eventually
+from support.nodes.cluster import LocalCluster, eventually
+from support.pages.counting_desk import HostedOffice
 from support.pages.scriptless_officer import officer_at_desk
+from support.services.mail_server import text_of
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
@@ -128,3 +134,31 @@ def test_meetings_vote_keeps_its_outcome(club):
     club.await_result(vote.name)
     club.run("meeting annul agm 1 --reason 'A mistake' --yes")
     assert ADOPTED in sentences_on(club, vote.name)
+
+
+@pytest.mark.extended
+def test_district_that_is_annulled_after_its_count_is_in_its_sets_documents(tmp_path):
+    cluster = tmp_path / "cluster"
+    folder = tmp_path / "desk"
+    folder.mkdir()
+    with LocalCluster(cluster, nodes=1), HostedOffice(cluster, folder) as office:
+        office.import_list("Ann,ann@club.example,North,", "Ben,ben@club.example,South,")
+        office.announce_set("fleet", "North", "South")
+        mailer = Mailer(folder, Organisation.load(folder))
+        mailer.send(office.client, Request("fleet", Kind.INVITATION))
+        parts = office.client.find_set("fleet").parts
+        [north] = [part.name for part in parts if len(part.groups) == 1]
+        Board(office.client, folder, ()).vote(north, {"Ann": YES})
+        office.close_election("fleet")
+        office.ada.post("/election/annul", data={"name": north, "reason": "Why not", "sure": "yes"})
+
+        texts = [office.read(path, "fleet") for path in ("/election", "/result", "/certificate")]
+        texts.append(office.read("/election", north))
+        for name, kind in (("fleet", Kind.RESULTS), (north, Kind.CANCELLATION)):
+            mailer.send(office.client, Request(name, kind))
+            _, content = office.mail_server.mails[-1]
+            mail = message_from_bytes(content, policy=policy.default)
+            texts.append(" ".join(text_of(mail).split()))
+    for index, text in enumerate(texts):
+        assert f"{COUNTED} (Ada, " in text, index
+        assert ADOPTED in text, index

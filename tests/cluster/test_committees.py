@@ -11,12 +11,15 @@ from quorate_office.jobs.single_mail import SingleMailJob
 from quorate_office.mail import Kind, Mailer, Request
 from quorate_office.organisation.settings import Organisation
 from quorate_office.results.decisions import describe_decision
+from quorate_office.roll.credentials import codes_in
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.members import add_member, edit_member, remove_member
 from support.clubs.board import YES, Board
 from support.clubs.electorates import import_members
+from support.clubs.invited import USUAL, invited_club
 from support.nodes.cluster import LocalCluster
 from support.pages.counting_desk import HostedOffice, words_in
+from support.pages.scriptless_officer import officer_at_desk
 from support.services.mail_server import text_of
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
@@ -113,10 +116,14 @@ def test_decision_keeps_the_name_that_its_committee_had(office):
     assert named in office.send("sale", Kind.REMINDER)
     board.vote("sale", dict.fromkeys(DIRECTORS, YES))
     board.finish("sale")
-    assert named in office.send("sale", Kind.RESULTS)
+    result = office.send("sale", Kind.RESULTS)
+    assert named in result
+    assert result.count(LONG_WORDING[:50]) == 2
     year = datetime.now(UTC).year
     certificate = office.page("/certificate?name=sale")
     assert f"Board or committee Hardship fund Number {year}/1" in certificate
+    for path in ("/decisions", "/decisions/print", "/decisions.csv"):
+        assert "Hardship fund" in office.page(path), path
     assert "Adopted" in office.page("/")
     assert "Result published" not in office.page("/")
     for path in ("/election?name=sale", "/ballot?name=sale"):
@@ -179,3 +186,29 @@ def test_new_member_who_looks_like_a_removed_director_has_a_login_id(office):
     voters = [{"login": "Ada Ash"}, {"login": look_alike}]
     Board(office.client, office.folder, voters).decide("pay", "Pay the treasurer.", {})
     assert f"Ada Ash, {look_alike} (login id {look_alike})" in office.send("pay", Kind.RESULTS)
+
+
+@pytest.mark.extended
+def test_meetings_roll_call_and_the_commands_show_a_borrowed_name(tmp_path):
+    with invited_club(tmp_path) as club:
+        club.plan("agm", f"{USUAL}\nroll_call = true")
+        club.invite("agm")
+        club.run("roll edit Eli --name Cal --codes letters.csv")
+        club.run("meeting begin agm --yes")
+        club.run("meeting check-in agm Ada eli@club.test")
+        club.run("meeting open agm 1")
+        [vote] = club.client.get_meeting("agm").votes
+        club.vote("agm", "Eli", "Yes", in_vote=vote.name)
+        club.run("meeting close agm")
+        club.await_result(vote.name)
+        assert "Cal (login id Eli)" in words_in(club.run("meeting minutes agm"))
+        with officer_at_desk(tmp_path) as desk:
+            assert "(login id Eli)" in desk.open("/meeting?name=agm")
+
+        changes = Committees(Directory(club.client, codes_in(tmp_path)))
+        changes.add(changes.create("Board"), ["Ada", "Eli"])
+        Board(club.client, tmp_path, ["Ada", {"login": "Eli"}]).decide("pay", "Pay.", {})
+        assert "Cal (login id Eli)" in club.run("election result pay")
+        certificate = words_in(club.run("election certificate pay"))
+        assert "Cal (login id Eli)" in certificate
+        assert f"Board or committee Board Number {datetime.now(UTC).year}/1" in certificate

@@ -32,6 +32,10 @@ pytestmark = [pytest.mark.cluster, pytest.mark.long]
 DIRECTORS = ["Ada Ash", "Bo Birch", "Cy Cedar"]
 ANSWERS = {"Ada Ash": YES, "Bo Birch": NO}
 NAMES = "Yes (1) Ada Ash No (1) Bo Birch Did not vote (1) Cy Cedar"
+RELEASED_COLUMNS = [
+    *("Year", "Number", "Voting opened", "Voting closed", "Wording", "Description", "Rule"),
+    *("Result", "Who voted how", "Remarks"),
+]
 PAGES = (
     "/",
     "/decisions",
@@ -92,8 +96,9 @@ def test_register_follows_a_decision_through_erasure_and_deletion(office):
     for path in ("/election?name=boat", "/certificate?name=boat", "/decisions", "/decisions/print"):
         assert NAMES in read(office, path), path
     listed = read(office, "/decisions")
-    assert f"{year}/1 Buy a goat. Result Annulled. A typing mistake" in listed
-    assert f"{year}/2 =1+1 <b>boats</b> =2+2 Result Rejected" in listed
+    assert f"{year}/1 Buy a goat. Annulled An election officer gave this reason: A typing" in listed
+    assert "had been counted" not in listed
+    assert f"{year}/2 =1+1 <b>boats</b> =2+2 Rejected" in listed
     assert "goat" not in read(office, "/decisions?q=boats")
     assert "2 decisions match" in read(office, "/decisions?q=cedar")
     assert "0 decisions match" in read(office, "/decisions?q=dale")
@@ -119,6 +124,39 @@ def test_register_follows_a_decision_through_erasure_and_deletion(office):
     assert f"{year}/2" in listed
     assert "The names were deleted with the ballots." in listed
     assert "Ada Ash" not in listed
+
+
+def test_register_shows_uninvited_members_a_redirected_link_and_an_annulled_result(office):
+    board = Board(office.client, office.folder, DIRECTORS)
+    board.decide("uninvited", "Buy a boat.", ANSWERS)
+    board.open("redirected", "Buy a bell.")
+    send(office, "redirected", Kind.INVITATION)
+    office.edit("Cy Cedar", email="ada@club.example")
+    board.finish("redirected")
+    board.decide("sale", "Sell the boathouse.", dict.fromkeys(DIRECTORS, YES))
+    annulment = {"name": "sale", "reason": "A mistake", "sure": "yes"}
+    office.ada.post("/election/annul", data=annulment).raise_for_status()
+
+    def assert_stated():
+        file = office.ada.get("/decisions.csv").content.decode("utf-8-sig")
+        rows = list(csv.DictReader(file.splitlines()))
+        assert list(rows[0])[:10] == RELEASED_COLUMNS
+        facts = (
+            "members not invited: 3 of 3",
+            "redirected",
+            r"had been counted when an election officer annulled it \(Ada, .*Adopted: 3 yes, 0 no",
+        )
+        for fact, row in zip(facts, rows, strict=True):
+            assert re.search(fact, row["How the vote was run"])
+            for path in ("/decisions", "/decisions/print"):
+                grave = re.findall(r'<li class="grave">(.*?)</li>', office.ada.get(path).text)
+                assert any(re.search(fact, words_in(line)) for line in grave), (fact, path)
+
+    assert_stated()
+    office.client.annul_election("chair", reason="It would keep Bo from being erased")
+    Eraser(office.client, [office.folder]).erase("Bo Birch", wait_s=None)
+    deleting.delete(office.client, office.folder, look_up(office.client, "sale"))
+    assert_stated()
 
 
 @pytest.mark.extended

@@ -2,6 +2,7 @@
 
 from contextlib import closing
 from datetime import timedelta
+from email import message_from_bytes
 
 import pytest
 
@@ -154,7 +155,9 @@ def test_nothing_opens_unless_every_director_can_be_mailed(world):
         secretary.propose(WORDING, rule="all")
     assert not list(world.installation.client.list_elections())
     assert not list(world.installation.client.list_drafts())
-    assert_no_more_mail(world)
+    assert not has_waiting_mail(world.installation.folder)
+    received = [message_from_bytes(content) for _, content in world.post.server.mails]
+    assert {mail["Subject"] for mail in received} <= {"You were taken out of Board"}
 
 
 @pytest.mark.extended

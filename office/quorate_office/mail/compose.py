@@ -136,7 +136,7 @@ class Composer:
         self._subject = subject.strip() or self._standard("subject")
         decision = self._election.decision
         gettext = translations(language, mailing.conventions).gettext
-        if decision and ballot_wording and repeats_wording(self._title, ballot_wording[0]):
+        if decision and self._is_title_repeated(result):
             self._title = decision.heading(gettext)  # below the subject, the wording stands once
         own_paragraphs = [part.strip("\n") for part in text.split("\n\n") if part.strip()]
         self._opening = own_paragraphs or [self._standard("text")]
@@ -146,6 +146,15 @@ class Composer:
             label = gettext("Board or committee") + self._text("colon")
             self._opening.append(f"{label} {one_line(decision.committee)}")
         self._details = [paragraph for paragraph in self._detail_paragraphs() if paragraph]
+
+    def _is_title_repeated(self, result: MailedResult | None) -> bool:
+        """Return whether the mail has a decision's wording, and its title is only that again."""
+        if result is None:
+            wording = self._ballot_wording
+            return bool(wording) and repeats_wording(self._title, wording[0])
+        # A result leaves out a wording that its title has in full.
+        [publication] = result.publications
+        return publication.definition.is_title_repeated and self._title.endswith("…")
 
     def _standard(self, part: str) -> str:
         return self._wording.standard(self._election, self._kind, part, self._title)

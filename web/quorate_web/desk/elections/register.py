@@ -8,7 +8,8 @@ from starlette.responses import Response
 
 from quorate_client import Client
 from quorate_office.committees import register
-from quorate_office.committees.register import Record, Selection
+from quorate_office.committees.records import Record, RecordReader, list_caveats
+from quorate_office.committees.register import Selection
 from quorate_office.results.decisions import DecisionLabel, describe_decision
 from quorate_proto.v1.election_pb2 import Decision
 from quorate_web.desk.long_history import reads_all
@@ -29,6 +30,7 @@ class RegisterPage(Page):
 
     page: TablePage[Decision]
     records: Sequence[Record]
+    caveats: Sequence[str]
     labels: Mapping[str, str]
     selection: Selection
     years: Sequence[int]
@@ -41,6 +43,7 @@ class PrintedRegisterPage(Page):
     template = "desk/elections/register_print.html"
 
     records: Sequence[Record]
+    caveats: Sequence[str]
     labels: Mapping[str, str]
     selection: Selection
     total: int
@@ -66,14 +69,12 @@ async def show(ctx: DeskContext) -> Response:
             return listed.decisions, listed.count
 
         page = fetch_page(ctx, fetch, DECISIONS_SHOWN)
+        reader = _reader(ctx, client, ctx.language)
+        records = [reader.read(decision, whole=False) for decision in page.rows]
         return RegisterPage(
             page=page,
-            records=[
-                register.read_record(
-                    client, decision, ctx.language, ZoneInfo(ctx.zone), whole=False
-                )
-                for decision in page.rows
-            ],
+            records=records,
+            caveats=list_caveats(records),
             labels=register.labels(ctx.language),
             selection=selection,
             years=years,
@@ -95,12 +96,13 @@ async def printout(ctx: DeskContext) -> Response:
             decisions = register.list_all(client, selection)
         else:
             decisions = list(reversed(latest.decisions))
-        zone = ZoneInfo(ctx.zone)
-        records = [register.read_record(client, decision, language, zone) for decision in decisions]
+        reader = _reader(ctx, client, language)
+        records = [reader.read(decision) for decision in decisions]
         times = [record.opened for record in records]
         times += [record.closed for record in records if record.closed is not None]
         return PrintedRegisterPage(
             records=records,
+            caveats=list_caveats(records),
             labels=register.labels(language),
             selection=selection,
             total=latest.count,
@@ -118,7 +120,9 @@ async def download(ctx: DeskContext) -> Response:
     language = ctx.document_language
     zone = ZoneInfo(ctx.zone)
     text = await ctx.desk.run(
-        lambda client: register.as_csv(client, _selection(ctx, client), language, zone)
+        lambda client: register.as_csv(
+            client, ctx.desk.folder, _selection(ctx, client), language, zone
+        )
     )
     content = text.encode("utf-8-sig")  # Excel recognises UTF-8 only by its byte order mark.
     headers = {"Content-Disposition": 'attachment; filename="decisions.csv"'}
@@ -129,6 +133,12 @@ async def label_of(ctx: DeskContext, name: str) -> DecisionLabel | None:
     """Return an election's number in the register and its committee, if it is a decision."""
     zone = ctx.desk.organisation.time_zone
     return await ctx.desk.run(lambda client: describe_decision(client, name, zone))
+
+
+def _reader(ctx: DeskContext, client: Client, language: str) -> RecordReader:
+    localizer = ctx.site.renderer.localizers[language]
+    gettext = localizer.catalogue.gettext
+    return RecordReader(client, ctx.desk.folder, gettext, localizer.format_timestamp)
 
 
 def _selection(ctx: DeskContext, client: Client) -> Selection:
