@@ -96,7 +96,9 @@ def merge_sentences(
 
 def count_members(parts: Sequence[Publication], count: Callable[[Publication], int]) -> int:
     """Add up a figure over parts that share no member: the districts, or the common part."""
-    narrowest_first = sorted(parts, key=lambda part: len(part.definition.groups))
+    widths = [len(part.definition.groups) for part in parts]
+    order = sorted(range(len(parts)), key=lambda index: (widths[index], index))
+    narrowest_first = [parts[index] for index in order]
     totals = list[int]()
     for ordered in (narrowest_first, reversed(narrowest_first)):
         covered = set[str]()

@@ -1,5 +1,6 @@
 """Counted questions that show every kind of outcome, without a cluster."""
 
+import re
 from collections import Counter
 from dataclasses import replace
 
@@ -94,3 +95,12 @@ EXAMPLES = {
     ),
     "no votes": counted("meek", {"": 3}, seats=2),
 }
+
+
+def as_sentence(page):
+    """Return a page's HTML, with an outcome's word and its first note joined as in a verdict."""
+
+    def join(match):
+        return f"{match[1]}: {match[2].lower()}"
+
+    return re.sub(r"(No decision)</strong></p>\s*<p>(\w)", join, page)

@@ -8,7 +8,7 @@ from quorate_counting.formats.sheet_cells import CellReader
 from quorate_counting.naming import find_choice
 from quorate_counting.publishing.rule_wording import describe_reading
 from quorate_counting.publishing.sentences import CountWording
-from quorate_counting.publishing.verdict import announcement, brief_verdict, caveats, verdict
+from quorate_counting.publishing.verdict import announcement, brief_verdict, verdict, warnings
 
 
 def motion(*choices):
@@ -51,7 +51,7 @@ def test_an_older_election_is_counted_as_before_and_its_verdict_warns():
     words = CountWording(question, result, question.choices)
     assert result.decision == "adopted"
     assert verdict(words).headline.endswith("so this result may be wrong.")
-    assert ["Contre counts as Yes.", "Pour counts as No."] in caveats(words)
+    assert warnings(words) == ["Contre counts as Yes.", "Pour counts as No."]
     for text in (brief_verdict(words), announcement(words)):
         assert "this result may be wrong. Contre counts as Yes. Pour counts as No." in text
 

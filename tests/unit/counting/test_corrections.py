@@ -50,7 +50,8 @@ def test_the_certificate_states_every_correction():
         "Notice on the ballot since Wednesday, 26 February 2031, .*: “Read <b>Anne for Ann.”",
     ):
         assert re.search(sentence, text_of(page))
-    assert "Changes after" not in text_of(write_certificate(published(EXAMPLES["quorum"])))
+    assert write_certificate(published(EXAMPLES["quorum"])).count(b"<li>This copy") == 1
+    assert not re.search("added|moved", text_of(write_certificate(published(EXAMPLES["quorum"]))))
 
 
 def test_every_form_of_a_result_has_the_corrections():
@@ -58,7 +59,7 @@ def test_every_form_of_a_result_has_the_corrections():
     publication = replace(plain, corrections=MADE)
     forms = text_of(write_page(publication)), write_csv(publication).decode()
     for text in (*forms, "\n".join(result_lines(publication))):
-        assert text.count("Voting was extended.") == 1
+        assert len(re.findall("Voting was extended|The end of voting was moved", text)) == 1
         assert text.count("“Read <b>Anne for Ann.”") == 1
         assert text.count("Disputed ballots are in the count") == 3
     document = json.loads(write_json(publication))
@@ -77,11 +78,11 @@ def test_every_form_of_a_result_has_the_corrections():
 
 def test_the_certificate_keeps_hashes_and_key_holders_below_the_signatures():
     about = ("Secret ballot ABCD", "An officer held the key.", "The result is final.")
-    text = text_of(write_certificate(replace(published(EXAMPLES["adopted"]), about_sealed=about)))
-    main, _, small_print = text.rpartition("Signature")
-    assert main.count("key") == main.count("the office key") == 1  # who could know all codes
-    assert [word for word in ("hash", "ABCD", "final") if word in main] == ["final"]
-    assert all(word in small_print for word in ("Result hash", "ABCD", "held the key"))
+    publication = replace(published(EXAMPLES["adopted"]), about_sealed=about, finality="final")
+    main, _, small_print = text_of(write_certificate(publication)).rpartition("Signature")
+    assert not [word for word in ("key", "hash", "ABCD", "final") if word in main]
+    for words in ("Result hash", "ABCD", "held the key", "is final", "could know all codes"):
+        assert small_print.count(words) == 1
 
 
 @pytest.mark.parametrize(

@@ -53,7 +53,7 @@ def test_a_name_appears_as_written_and_is_marked_as_not_to_be_translated(name):
     shown = outputs(name)
     assert [form for form, text in shown.items() if name not in text] == []
     page = shown["html"]
-    assert page.count(name) == page.count(f'<bdi translate="no">{name}</bdi>') == 3
+    assert page.count(name) == page.count(f'<bdi translate="no">{name}</bdi>') == 2  # outcome, bar
 
 
 @pytest.mark.parametrize("char", HARMFUL, ids=ascii)

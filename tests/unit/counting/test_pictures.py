@@ -15,6 +15,8 @@ from support.samples.results import EXAMPLES, HALF, counted, published
 
 VOTES = {"0": 45, "1": 10, "2": 5}
 
+HALF_NEEDED = "More than half of yes and no votes were needed, that is 11."
+
 
 def section_of(publication):
     [section] = sections(publication, name=str)
@@ -33,31 +35,66 @@ def segments_of(*rows):
 @pytest.mark.parametrize(
     ("example", "word", "names", "notes"),
     [
-        ("adopted", "Adopted", [], []),
-        ("tie rejects", "Rejected", [], []),
-        ("tied", "Tied", [], []),
-        ("no quorum", "No quorum", [], ["Nothing is decided."]),
-        ("run-off", "Run-off", [], ["Ann and Ben go to a run-off."]),
-        ("none of the above", "Nobody is elected", [], ["The seat stays vacant."]),
-        ("re-open", "Elected", ["Ann"], ["2 of 3 seats stay vacant."]),
-        ("plurality", "Elected", ["Ann"], ["The lot decided a tie between Ann and Ben."]),
-        ("ratio", "Adopted", ["Cooperate"], []),
-        ("lists", "Seats", ["Red 4", "Green 2", "Blue 1"], []),
+        ("adopted", "Adopted", [], "Two thirds of yes and no votes were needed, that is 30."),
+        ("tie rejects", "Rejected", [], f"{HALF_NEEDED} A tied motion is rejected."),
+        ("tied", "Tied", [], f"{HALF_NEEDED} The chair's casting vote will decide."),
+        (
+            "no quorum",
+            "No quorum",
+            [],
+            (
+                "Nothing is decided. The quorum was a third of 100 voters, that is 34; 33 voted. "
+                "To reach a decision, the vote must be repeated."
+            ),
+        ),
+        (
+            "run-off",
+            "Run-off",
+            [],
+            (
+                "Ann and Ben go to a run-off. "
+                "More than half of the valid ballots were needed, that is 51 of 100."
+            ),
+        ),
+        (
+            "none of the above",
+            "Nobody is elected",
+            [],
+            "The seat stays vacant. A candidate had to be ahead of “None of the above”.",
+        ),
+        (
+            "re-open",
+            "Elected",
+            ["Ann"],
+            "2 of 3 seats stay vacant. “RON” won 2 seats, which stay vacant.",
+        ),
+        ("plurality", "Elected", ["Ann"], "The lot decided a tie between Ann and Ben."),
+        (
+            "ratio",
+            "Adopted",
+            ["Cooperate"],
+            (
+                "“Cooperate” beat “No change” by 100 to 0. "
+                "“Merge” is dropped: it had 70 to 30 against “No change”, and needed 3:1."
+            ),
+        ),
+        ("lists", "Seats", ["Red 4", "Green 2", "Blue 1"], ""),
     ],
 )
-def test_the_headline_has_one_word_the_winners_and_what_is_left_open(example, word, names, notes):
+def test_the_headline_has_one_word_the_winners_and_the_rule(example, word, names, notes):
     headline = section_of(published(EXAMPLES[example])).headline
-    assert (headline.word, list(headline.names), list(headline.notes)) == (word, names, notes)
+    assert (headline.word, list(headline.names), " ".join(headline.notes)) == (word, names, notes)
 
 
 def test_the_headline_names_a_casting_vote():
     headline = section_of(published(EXAMPLES["tied"], casting_votes={"q0": False})).headline
-    assert (headline.word, headline.notes) == ("Rejected", ["The chair's casting vote decided."])
+    assert headline.word == "Rejected"
+    assert headline.notes == ["The chair's casting vote decided.", HALF_NEEDED]
 
 
 def test_a_french_note_loses_the_space_before_its_semicolon():
     [section] = sections(published(EXAMPLES["none of the above"]), translations("fr").gettext)
-    assert section.headline.notes == ["Le siège reste vacant."]
+    assert section.headline.notes[0] == "Le siège reste vacant."
 
 
 @pytest.mark.parametrize(
@@ -98,7 +135,7 @@ def test_votes_that_decide_nothing_have_no_line():
         section = section_of(publication)
         [picture] = section.pictures
         assert section.headline.sign == "warning"
-        assert section.warnings
+        assert re.search("The quorum was|Votes withheld", " ".join(section.headline.notes))
         assert not picture.threshold
         assert not any(row.threshold or row.is_winner for row in picture.rows)
 
@@ -129,7 +166,7 @@ def test_star_voting_for_several_seats_shows_the_runoff_that_beat_the_points():
     assert [(row.name, row.figure) for row in runoff.rows] == [("Ann", "3"), ("Dan", "2")]
 
 
-def test_a_dispute_stands_before_the_picture_only_if_it_could_change_the_outcome():
+def test_a_dispute_stands_before_the_outcome_only_if_it_could_change_the_outcome():
     corrections = Corrections(disputed=Headcount(2, 2), closed_early=True)
     landmarks = "Adopted</strong>|Disputed ballots|<figure|were needed|ended the voting"
     orders = []
@@ -138,6 +175,6 @@ def test_a_dispute_stands_before_the_picture_only_if_it_could_change_the_outcome
         page = write_page(replace(motion, corrections=corrections)).decode()
         orders.append(re.findall(landmarks, page))
     assert orders == [
-        ["Adopted</strong>", "Disputed ballots", "<figure", "were needed", "ended the voting"],
-        ["Adopted</strong>", "<figure", "were needed", "Disputed ballots", "ended the voting"],
+        ["Disputed ballots", "Adopted</strong>", "were needed", "<figure", "ended the voting"],
+        ["Adopted</strong>", "were needed", "<figure", "Disputed ballots", "ended the voting"],
     ]

@@ -68,7 +68,7 @@ def test_a_result_page_has_no_scripts_or_external_resources_for_any_names(
     assert "url(" not in text
     assert "@import" not in text
     assert published.digest in text
-    assert text.count("<h2 ") == text.count("<h3>") == len(METHODS)  # outcomes, and details
+    assert text.count("<h2><bdi") == text.count("<h3>") == len(METHODS)  # outcomes, and figures
 
 
 def test_the_csv_has_all_columns_in_each_row_and_no_formula(published: Publication) -> None:

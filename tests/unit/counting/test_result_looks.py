@@ -5,7 +5,8 @@ import re
 import pytest
 
 from quorate_counting.publishing.export import page_environment, write_page
-from quorate_counting.publishing.sections import sections
+from quorate_counting.publishing.parts import Part, Phrasing
+from quorate_counting.publishing.report import report
 from support.samples.results import EXAMPLES, counted, published
 
 PHOTO = "a" * 64
@@ -14,7 +15,8 @@ PLAIN = counted("plurality", {"0": 5, "1": 3})
 
 def phone_page(publication):
     macros = page_environment().get_template("result_macros.html").module
-    return str(macros.result(sections(publication), folded=True, with_photos=True))
+    shown = report(publication.title, [Part(publication=publication)], Phrasing())
+    return str(macros.figures(shown, folded=True, with_photos=True))
 
 
 @pytest.mark.parametrize("name", EXAMPLES)

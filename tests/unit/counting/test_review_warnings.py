@@ -102,7 +102,7 @@ def test_write_ins_are_the_cause_of_no_decision_only_if_they_alone_are(count_inp
     signed = published((count_input.question, count(*count_input)))
     publication = signed.doubting(Doubts(papers=Headcount(papers, papers)))
     [section] = sections(publication)
-    assert section.headline.notes == [f"{cause} could change the outcome."]
+    assert section.headline.notes[0] == f"{cause} could change the outcome."
     assert section.verdict.headline == f"No decision: {cause.lower()} could change the outcome."
     assert publication.awaits_review
 

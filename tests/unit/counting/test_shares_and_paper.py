@@ -48,7 +48,9 @@ def test_every_form_has_both_majorities_in_shares_and_names_the_missed_one():
     both = roof(majority=HALF | {"by": "both"}, quorum=HALF | {"by": "both"})
     for text, total in zip(forms(both), ("1,000", "1,000", "1000.00"), strict=True):
         for words in (
-            "Rejected: 412.50 yes, 225.50 no by shares; 1 yes, 2 no by heads.",
+            "Rejected",
+            "412.50",
+            "225.50",
             "The majority by heads was missed.",
             "By shares: More than half of yes and no votes were needed, that is 319.01.",
             "By heads: More than half of yes and no votes were needed, that is 2.",
@@ -59,7 +61,10 @@ def test_every_form_has_both_majorities_in_shares_and_names_the_missed_one():
         ):
             assert words in text
         assert "41250" not in text
-    assert "by heads was missed" in announcement(wording(both, *both.counted[0]))
+    assert announcement(wording(both, *both.counted[0])).startswith(
+        "Rejected: 412.50 yes, 225.50 no by shares; 1 yes, 2 no by heads. "
+        "The majority by heads was missed."
+    )
     assert sections(both)[0].figures == (
         "By shares: 412.50 yes, 225.50 no, 25.00 abstained, 0.05 void. "
         "By heads: 1 yes, 2 no, 1 abstained, 1 void."

@@ -30,7 +30,7 @@ def publication_of(method, votes_by_answer, **fields):
 
 def notes_of(publication):
     [section] = sections(publication, name=str)
-    return [sentence for sentence in section.final_ties if "among the winners" in sentence]
+    return [sentence for sentence in section.caveats if "among the winners" in sentence]
 
 
 @pytest.mark.parametrize(

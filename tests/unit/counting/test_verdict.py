@@ -22,7 +22,7 @@ from quorate_counting.publishing.rule_wording import describe_withdrawal
 from quorate_counting.publishing.sections import sections
 from quorate_counting.publishing.sentences import CountWording
 from quorate_counting.publishing.turnout import describe_turnout
-from quorate_counting.publishing.verdict import announcement, caveats, verdict
+from quorate_counting.publishing.verdict import announcement, grounds, verdict
 from quorate_office.i18n import translations
 from quorate_office.publishing import write_certificate
 from support.samples.results import EXAMPLES, counted, published
@@ -80,9 +80,11 @@ def text_of(page):
 def test_the_verdict_is_the_same_in_every_form(example):
     publication, said = published(EXAMPLES[example]), verdict(wording(example))
     assert str(said) == VERDICTS[example]
-    page = text_of(write_page(publication))
-    assert all(sentence in page for sentence in (said.headline, *said.explanation, *said.reasons))
-    assert str(said) in text_of(write_certificate(publication))
+    [section] = sections(publication, name=str)
+    for write in (write_page, write_certificate):
+        page = text_of(write(publication))
+        assert " ".join([section.headline.word, *section.headline.names]) in page
+        assert all(page.count(sentence) == 1 for sentence in (*said.explanation, *said.reasons))
     rows = csv.DictReader(io.StringIO(write_csv(publication).decode("utf-8-sig")))
     assert f"outcome: {said}" in [row["what"] for row in rows]
     first, *table = result_lines(publication)
@@ -108,7 +110,7 @@ def test_a_missed_majority_is_shown_beside_its_outcome():
     ]
     assert missed
     for each in missed:
-        assert re.search("needed|was missed|were missed", str(caveats(each)))
+        assert re.search("needed|was missed|were missed", str(grounds(each)))
 
 
 def test_a_quorum_that_all_questions_miss_is_shown_once_after_the_first_outcome():
@@ -213,7 +215,7 @@ def test_the_certificate_has_everything_for_the_minutes():
         "Organisation <b>Hill",
         "Voting opened Friday, 21 February 2031, 01:26 CET",
         "Voting closed Friday, 28 February 2031, 00:06 CET",
-        "Entitled to vote 100 (members)",
+        "Entitled to vote members",
         "60 of 100 voters voted",
         "the motion needs at least two thirds of yes and no votes",
         f"Election hash {'00' * 32} Result hash {publication.digest}",

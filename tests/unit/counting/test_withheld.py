@@ -2,6 +2,7 @@
 
 import json
 import random
+import re
 from collections import Counter
 from dataclasses import replace
 
@@ -14,7 +15,7 @@ from quorate_counting.doubts import Doubts
 from quorate_counting.publishing.export import write_csv, write_json, write_page
 from quorate_office.publishing import write_certificate
 from support.samples.doubts import could_change, with_withheld
-from support.samples.results import EXAMPLES, counted, published
+from support.samples.results import EXAMPLES, as_sentence, counted, published
 from support.samples.withheld import WithheldCase
 
 
@@ -61,9 +62,9 @@ def test_every_form_says_no_decision_and_the_signed_result_is_unchanged(example)
     files = (write(shown).decode() for write in (write_csv, write_page, write_certificate))
     texts = (*files, "\n".join(result_lines(shown)))
     for text, votes in zip(texts, ("9000", "9,000", "9,000", "9000"), strict=True):
-        assert "No decision: withheld ballots could change the outcome." in text
+        assert "No decision: withheld ballots could change the outcome." in as_sentence(text)
         assert f"Votes withheld: {votes}." in text
-        assert ">elected<" not in text
+        assert not re.search(r'[>"]elected[<"]|Elected', text)
     assert not runoff_candidates(*shown.counted[0])
     assert not awaits_casting_vote(*shown.counted[0])
     before, after = (json.loads(write_json(each)) for each in (signed, shown))

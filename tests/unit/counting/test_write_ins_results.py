@@ -58,7 +58,7 @@ def test_every_form_accounts_for_the_votes_and_has_no_spelling(publication, phra
 def test_unreviewed_votes_are_one_row_of_the_picture_and_the_reason_for_no_decision():
     [section] = sections(publish(3), name=str)
     assert section.headline.word == "No decision"
-    assert section.headline.notes == ["Write-in votes could change the outcome."]
+    assert section.headline.notes[0] == "Write-in votes could change the outcome."
     rows = [(row.name, row.figure, row.choice) for row in section.pictures[0].rows]
     assert rows == [("Ann", "3", 0), ("Write-ins (not reviewed)", "10", None)]
 

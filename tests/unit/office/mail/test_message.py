@@ -16,6 +16,7 @@ from quorate_office.mail import Kind, Mailer, Words
 from quorate_office.mail.audience import Audience
 from quorate_office.mail.compose import Composer
 from quorate_office.mail.message import MAX_LOGO_BYTES, Sender, encode, logo_part
+from quorate_office.mail.results import MailedPart, MailedResult
 from quorate_office.organisation.colour import USUAL_COLOUR
 from quorate_office.organisation.settings import Organisation
 from quorate_office.relay.turn_mail import compose_turn
@@ -161,9 +162,9 @@ def test_every_kind_of_trustee_turn_has_a_mail_text(task, language):
 def test_result_mail_says_elected_only_if_the_question_is_about_people():
     food = {"text": "Food", "choices": ["Pizza", "Soup"], "elects_people": False}
     result = published(counted("plurality", {"0": 3}, **food))
-    composer = Composer(MAILING, Kind.RESULTS, Words(), "en", result)
+    composer = Composer(MAILING, Kind.RESULTS, Words(), "en", MailedResult([MailedPart(result)]))
     letter = Letter(10**11, "Ada", "members", 1, "", "")
-    assert "Chosen: Pizza." in composer.compose(letter, "ada@example.org").text
+    assert "Chosen: Pizza\n" in composer.compose(letter, "ada@example.org").text
 
 
 @pytest.mark.long

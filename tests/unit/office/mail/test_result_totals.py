@@ -13,17 +13,14 @@ from support.samples.results import EXAMPLES, counted, published
 
 
 def lines_of(publication):
-    return result_mail(publication, "en")[0].splitlines()
+    [figures] = [text for text in result_mail(publication) if text.startswith("The figures")]
+    return figures.splitlines()[2:]
 
 
 def test_mail_lists_the_winner_first_and_the_blank_votes_last():
     example = counted("plurality", {"0": 2, "1": 1200, "": 3}, choices=["Ann", "Ben"])
-    assert lines_of(published(example))[1:] == [
-        "Ben is elected.",
-        "Ben: 1,200",
-        "Ann: 2",
-        "3 blank",
-    ]
+    assert result_mail(published(example))[0].endswith("\nElected: Ben")
+    assert lines_of(published(example))[:3] == ["Ben: 1,200", "Ann: 2", "3 blank"]
 
 
 @pytest.mark.parametrize("name", EXAMPLES)
@@ -41,17 +38,17 @@ def test_weighted_totals_name_their_measure():
     publication = published(counted("plurality", {"0": 85, "1": 15}, choices=["Ann", "Ben"]))
     definition = replace(publication.definition, weighted=True, weight_unit="1/1000")
     lines = lines_of(replace(publication, definition=definition))
-    assert lines[-3:] == ["Votes by shares", "Ann: 85/1000", "Ben: 15/1000"]
+    assert lines[:3] == ["Votes by shares", "Ann: 85/1000", "Ben: 15/1000"]
 
 
 def test_withheld_ballots_are_only_a_total():
     publication = published(counted("plurality", {"0": 9, "1": 2}, choices=["Ann", "Ben"]))
     lines = lines_of(publication.doubting(Doubts(withheld=Headcount(2, 2))))
-    assert lines[-3:] == ["Ann: 9", "Ben: 2", "2 withheld"]
+    assert lines[:3] == ["Ann: 9", "Ben: 2", "2 withheld"]
 
 
 def test_long_list_is_cut_after_the_best():
     choices = [f"Name{number}" for number in range(MAX_LISTED_CHOICES + 5)]
     lines = lines_of(published(counted("plurality", {"9": 3}, choices=choices)))
-    assert lines[2] == "Name9: 3"
-    assert lines[2 + MAX_LISTED_CHOICES :] == ["Further choices, in the full result: 5"]
+    assert lines[0] == "Name9: 3"
+    assert lines[MAX_LISTED_CHOICES] == "Further choices, in the full result: 5"
