@@ -120,19 +120,25 @@ def _describe_invitations(facts: DeskFacts, phrasing: Phrasing) -> str:
 
 def _count_invitations(invitations: Invitations, phrasing: Phrasing) -> Iterator[str]:
     gettext = phrasing.gettext
-    invited = invitations.mailed + invitations.printed
     figures = {
         "mailed": decimal(invitations.mailed, 0, gettext),
         "printed": decimal(invitations.printed, 0, gettext),
         "neither": decimal(invitations.neither, 0, gettext),
-        "total": decimal(invited + invitations.neither, 0, gettext),
+        "total": decimal(invitations.members, 0, gettext),
     }
     sentence = gettext("The officers' desk reports that every member was invited.")
     if invitations.neither:
         sentence = gettext("The officers' desk reports members not invited: {neither} of {total}.")
+    elif invitations.exported:
+        sentence = gettext("The officers' desk does not know whether every member was invited.")
     yield sentence.format(**figures)
-    if invited:
+    if invitations.mailed or invitations.printed:
         yield gettext("By e-mail: {mailed}. By printed letter: {printed}.").format(**figures)
+    if invitations.exported:
+        sentence = gettext("Codes saved in a file, to be sent by other means: {}.")
+        yield sentence.format(decimal(invitations.exported, 0, gettext))
+    if invitations.neither and invitations.has_sign_in:
+        yield gettext("Members could also sign in without an invitation.")
     if invitations.last_first_us:
         time = phrasing.format_time(invitations.last_first_us)
         yield gettext("The last member was first invited on {time}.").format(time=time)

@@ -1,6 +1,7 @@
 """A result says which winners are tied, under every method that lists them in an order."""
 
 import json
+import re
 
 import pytest
 
@@ -30,7 +31,7 @@ def publication_of(method, votes_by_answer, **fields):
 
 def notes_of(publication):
     [section] = sections(publication, name=str)
-    return [sentence for sentence in section.caveats if "among the winners" in sentence]
+    return re.findall(r"Tie among the winners.*?\.", " ".join(section.caveats))
 
 
 @pytest.mark.parametrize(

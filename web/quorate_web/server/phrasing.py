@@ -2,9 +2,7 @@
 
 from collections.abc import Iterable
 
-from quorate_counting.publishing.corrections import describe_remarks
 from quorate_counting.publishing.parts import PartResult, Phrasing
-from quorate_counting.publishing.publication import Publication
 from quorate_office.results.reports import phrasing_for
 from quorate_web.server.request import RequestContext
 
@@ -13,8 +11,3 @@ def phrasing_in(ctx: RequestContext, language: str, results: Iterable[PartResult
     """Return the phrasing of some results, with times in the organisation's zone."""
     localizer = ctx.site.renderer.localizers[language]
     return phrasing_for(results, localizer.catalogue.gettext, localizer.format_timestamp)
-
-
-def remarks_for(ctx: RequestContext, publication: Publication) -> list[str]:
-    """Return the sentences on a result's remarks, in the reader's language."""
-    return describe_remarks(publication, *phrasing_in(ctx, ctx.language, [publication]))

@@ -17,9 +17,8 @@ from starlette.responses import JSONResponse, Response
 from quorate_client import Client, ElectionDetails, GetResultsOutcome, LocalError
 from quorate_counting.decision import runoff_candidates, runoff_question
 from quorate_counting.publishing.percentages import percentage
-from quorate_counting.publishing.report import NamedVotes
+from quorate_counting.publishing.report import Report
 from quorate_counting.publishing.rule_wording import describe_withdrawal
-from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.questions import Question
 from quorate_counting.result import QuorumCheck
 from quorate_office.elections import restores
@@ -51,7 +50,7 @@ from quorate_web.desk.elections.key_backup import backup_name
 from quorate_web.desk.elections.progress import progress_page
 from quorate_web.desk.elections.register import label_of
 from quorate_web.desk.elections.relay_state import progress_of, relay_of, trustee_page_hash
-from quorate_web.desk.elections.results import read_named_votes
+from quorate_web.desk.elections.results import report_so_far
 from quorate_web.desk.elections.set_page import PartRow, part_rows
 from quorate_web.desk.elections.status import ElectionStatus, status_of
 from quorate_web.desk.elections.turnout_chart import TurnoutChart, turnout_chart
@@ -66,7 +65,6 @@ from quorate_web.server.form import FormFields
 from quorate_web.server.i18n import Text
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.page import Page
-from quorate_web.server.phrasing import remarks_for
 from quorate_web.server.request import redirect
 
 
@@ -179,10 +177,7 @@ class ElectionPage(Page):
     """Each part that was annulled after its count, with the sentences on that."""
 
     # After the count
-    outcomes: Sequence[Section]
-    remarks: Sequence[str]
-    named_votes: Sequence[NamedVotes]
-    """For each outcome of a roll call, who voted how."""
+    report: Report | None
     runoff: RunoffOffer | None
     preflight: Card | None
     """The checks before the run-off opens."""
@@ -254,7 +249,6 @@ async def _show(
     own = status.own
     details = status.slowest.details
     turnout = details.election.turnout
-    publication = status.publication
     relay = relay_of(ctx.desk, status.sealed) if status.next_step == "trustees" else None
     site = site_for(ctx.desk, ctx.desk.organisation, vote.groups).rstrip("/")
     has_public_link = "extend" in status.offered and not vote.meeting
@@ -300,9 +294,7 @@ async def _show(
         too_few_ballots=_too_few_ballots(status),
         untold=await _untold_annulments(ctx, vote),
         annulled_counts=await _annulled_counts(ctx, vote),
-        outcomes=sections(publication, ctx.gettext) if publication else [],
-        remarks=remarks_for(ctx, publication) if publication else [],
-        named_votes=await read_named_votes(ctx, publication, ctx.gettext),
+        report=await report_so_far(ctx, status),
         runoff=await _runoff_offer(ctx, status),
         preflight=await _runoff_preflight(ctx, status, name),
     )
@@ -394,7 +386,8 @@ async def _reopening_end(ctx: DeskContext, affected: restores.Affected | None) -
 
 
 async def _code_count(ctx: DeskContext, details: ElectionDetails) -> CodeCountCard | None:
-    if details.definition.by_hands or ctx.is_refresh:
+    # A desk on an officer's own computer has no count, as the small print of its results says.
+    if not ctx.desk.hosted or details.definition.by_hands or ctx.is_refresh:
         return None
     try:
         return await code_count_card(ctx, details.election.name)

@@ -6,11 +6,13 @@ from functools import partial
 from starlette.responses import Response
 
 from quorate_client import Client
+from quorate_counting.publishing.annulment import AnnulledPart
 from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH, Certificate
 from quorate_counting.publishing.parts import AwaitedPart, PartResult
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.report import NamedVotes, Report
 from quorate_counting.publishing.sentences import Translate
+from quorate_office.elections.status import ElectionStatus
 from quorate_office.publishing import with_tellers
 from quorate_office.results.decisions import with_label
 from quorate_office.results.desk_facts import read_desk_facts
@@ -83,7 +85,7 @@ async def certificate(ctx: DeskContext) -> Response:
     phrasing = phrasing_in(ctx, language, results)
     report = report_on(vote, results, phrasing, facts)
     first = report.parts[0].publication
-    named_votes = await read_named_votes(ctx, first, phrasing.gettext, whole=True)
+    named_votes = await _read_named_votes(ctx, first, phrasing.gettext, whole=True)
     words = certify(vote, report.with_named_votes(named_votes), organisation, phrasing)
     if vote.kind == VoteKind.DECISION:
         words = with_label(words, await label_of(ctx, name), phrasing.gettext)
@@ -93,7 +95,22 @@ async def certificate(ctx: DeskContext) -> Response:
     return ctx.render_page(page)
 
 
-async def read_named_votes(
+async def report_so_far(ctx: DeskContext, status: ElectionStatus) -> Report | None:
+    """Return the outcomes and figures for an election's own page, once any part has a result."""
+    results = list[PartResult]()
+    for part in status.parts:
+        election = part.election
+        if election.annulled_because:
+            results.append(AnnulledPart(election.title, election.annulled_because))
+        else:
+            results.append(part.publication or AwaitedPart(election.title, election.name))
+    if not any(isinstance(result, Publication) for result in results):
+        return None
+    report = report_on(status.vote, results, phrasing_in(ctx, ctx.language, results))
+    return report.with_named_votes(await _read_named_votes(ctx, status.publication, ctx.gettext))
+
+
+async def _read_named_votes(
     ctx: DeskContext, publication: Publication | None, gettext: Translate, *, whole: bool = False
 ) -> list[NamedVotes]:
     """Return who voted how in each question, if this is the result of a roll call."""

@@ -4,10 +4,8 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from quorate_counting.publishing.percentages import percentage
-from quorate_counting.publishing.sections import Section, sections
 from quorate_office.elections.status import PartStatus
 from quorate_web.desk.request import DeskContext
-from quorate_web.server.phrasing import remarks_for
 
 
 class PartRow(NamedTuple):
@@ -21,8 +19,6 @@ class PartRow(NamedTuple):
     status: PartStatus
     share: str
     has_quorum: bool | None
-    outcomes: Sequence[Section]
-    remarks: Sequence[str]
 
 
 def part_rows(ctx: DeskContext, parts: Sequence[PartStatus]) -> list[PartRow]:
@@ -31,13 +27,10 @@ def part_rows(ctx: DeskContext, parts: Sequence[PartStatus]) -> list[PartRow]:
     for part in parts:
         turnout = part.election.turnout
         quorums = part.details.quorums.values()
-        publication = part.publication
         row = PartRow(
             status=part,
             share=percentage(turnout.voted, turnout.eligible, gettext=ctx.gettext),
             has_quorum=all(check.met for check in quorums) if quorums else None,
-            outcomes=sections(publication, ctx.gettext) if publication else [],
-            remarks=remarks_for(ctx, publication) if publication else [],
         )
         rows.append(row)
     return rows
