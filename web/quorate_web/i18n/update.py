@@ -59,8 +59,8 @@ OTHER_SOURCES = (
 """Modules of other packages whose texts the pages show."""
 _FOR_VOTERS = re.compile(
     r"booth|counting/|letter:(?!trustee$|officer$)"
-    r"|office/(i18n/(?!desk_)|jobs/prox|letters|mail|meetings|paper|publishing|results/fetching)"
-    r"|office/(results/(answer_lines|named_votes)|nominating/(letters|notices)|committees/register)\b"
+    r"|office/(i18n/(?!desk_)|jobs/(prox|committees)|letters|mail|meetings|paper|publishing)"
+    r"|office/(results|nominating/(letters|notices)|committees/register)\b"
     r"|web/(site|server/(?!i18n/errors)|desk/portal/(?!templates/tested))"
     r"|web/desk/meetings/templates/(projector|macros)"
 )
