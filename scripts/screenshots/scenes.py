@@ -65,6 +65,9 @@ def _name_on(page: Page) -> str:
 def _end_voting(desk: Window, name: str) -> None:
     desk.open(f"/election?name={name}").click("summary:has-text('End voting now')")
     _confirm(desk, "/election/close")
+    anyway = "button:text-is('End voting anyway')"
+    if desk.page.locator(anyway).count():  # the scene has invited nobody
+        desk.press(anyway)
 
 
 def _open_ordinary(desk: Window) -> str:

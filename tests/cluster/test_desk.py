@@ -85,7 +85,8 @@ def test_an_officer_needs_nothing_but_her_browser(folder: Path, desk: httpx2.Cli
     about = {"name": "board", "sure": "yes"}
     later = {"ends": (ends + timedelta(days=1)).strftime("%Y-%m-%dT%H:%M"), "zone": "UTC"}
     assert desk.post("/election/extend", data=about | later | {"id": "3"}).status_code == 200
-    assert desk.post("/election/close", data=about | {"id": "4"}).status_code == 200
+    anyway = {"anyway": "yes"}  # nobody is invited
+    assert desk.post("/election/close", data=about | {"id": "4"} | anyway).status_code == 200
 
     def published() -> bool:
         return desk.post("/election/publish", data=about | {"id": "5"}).status_code == 200
@@ -136,7 +137,7 @@ def test_a_meeting_is_decided_by_its_rules(folder: Path, desk: httpx2.Client) ->
         for name, vote in zip(codes, (0, 0, 1, 1), strict=False):
             voter = client.voter_by_code(name, codes[name])
             client.cast_vote("agm", [[vote], [vote]], by=voter)
-        assert ">Reached<" in desk.post("/election/close", data=about).text
+        assert ">Reached<" in desk.post("/election/close", data=about | {"anyway": "yes"}).text
         client.wait_results("agm")
         assert "Record the casting vote" in desk.get("/election", params={"name": "agm"}).text
         page = desk.post("/election/casting-vote", data=about | {"question": "q1", "vote": "yes"})

@@ -124,7 +124,7 @@ def test_secret_ballots_go_from_the_form_to_their_deletion_with_one_step_each(un
     assert "South 3 / 4" in text
     assert officer.open("/").count(name) == 2  # its title, and its button
     show(officer, name)
-    officer.press("End voting now", SURE)
+    officer.end_voting()
     eventually(lambda: "Count the votes" in show(officer, name), "the count is due")
 
     key_holder.find_key(union.client, union.folder, look_up(union.client, name)).delete()
@@ -306,7 +306,7 @@ def test_one_district_is_annulled_and_another_has_its_runoff(union, officer, nam
     assert "This ballot is annulled" in officer.press("Annul this", {"reason": "Typo", **SURE})
 
     assert "South Annulled" in show(officer, name)
-    officer.press("End voting now", SURE)
+    officer.end_voting()
     if kind == HELD:
         key_holder.open_and_publish(
             union.client, union.folder, look_up(union.client, name), PASSPHRASE, never_opened=False

@@ -50,8 +50,8 @@ def union(club):
 
 
 @pytest.fixture(scope="module")
-def officer(club):
-    with officer_at_desk(Path.cwd()) as officer:
+def officer(union):
+    with officer_at_desk(union.folder) as officer:
         yield officer
 
 

@@ -151,7 +151,7 @@ def test_tellers_type_a_secret_ballot_at_the_desk(client, officer, folder):  # n
         assert "Online voting is not over" in her.follow("Count the papers")
 
         assert "Only 1 voted online" in her.open("/election?name=post")
-        assert "waits for the paper ballots until" in her.press("End voting now", {"sure": "yes"})
+        assert "waits for the paper ballots until" in her.end_voting()
         assert "Waiting for paper ballots" in her.open("/")
         assert "waits for paper" in officer.type("election", "open", "post", "--yes", exit_code=3)
         her.open("/paper/count?name=post")

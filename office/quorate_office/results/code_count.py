@@ -153,17 +153,6 @@ def _has_lasting_codes(client: Client, election: Election) -> bool:
     return client.get_election_details(election.name).definition.codes != ELECTION_CODES
 
 
-def count_in_folder(client: Client, folder: Path, name: str) -> CodeCount:
-    """Return what a command can say: a hosted desk's count, if an officer runs it in its folder."""
-    try:
-        with Store(folder, create=False) as store:
-            if not store.query("SELECT 1 FROM code_counts LIMIT 1"):
-                return NO_DESK
-        return count_at_desk(client, folder, name, is_hosted=True).code_count
-    except QuorateError:  # anybody may make a certificate, in any folder
-        return NO_DESK
-
-
 def _count(client: Client, store: Store, parts: Sequence[Election], members: int) -> Disclosed:
     numbers_of = defaultdict[tuple[Way, str], set[int]](set)
     have_all = set[tuple[Way, str]]()

@@ -32,7 +32,11 @@ def read_desk_facts(client: Client, folder: Path, vote: Vote) -> DeskFacts:
 
 
 def _read(client: Client, store: Store, vote: Vote) -> DeskFacts:
-    if vote.parts and not vote.as_officer:  # the turnout may be hidden from others
+    if not vote.parts and not vote.meeting:  # a draft, or a vote that was removed
+        return DeskFacts()
+    lacks_turnout = not all(part.HasField("turnout") for part in vote.parts)
+    lacks_siblings = vote.is_part and vote.election_set is None
+    if lacks_siblings or (lacks_turnout and not vote.as_officer):
         vote = look_up(client, vote.name, as_officer=True)
     parts = [_meeting_as_election(client, vote.meeting)] if vote.meeting else vote.standing
     invitations = count_invitations(client, store, vote, parts)

@@ -8,9 +8,10 @@ Rule 3. It counts only while that code works. In a meeting it stays, since it ha
 Rule 4. A member of a set counts once, and is invited only if they are to each of their ballots.
 """
 
-from collections import Counter, defaultdict
+from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from functools import lru_cache
+from itertools import product
 from typing import NamedTuple
 
 from quorate_client import Client, NotFound
@@ -26,7 +27,9 @@ from quorate_proto.v1.election_pb2 import Election
 
 _SECOND_US = 1_000_000
 _CACHED_VOTES = 64
-_BEST_FIRST = (Channel.MAILED, Channel.PRINTED, Channel.EXPORTED, None)
+_RANKS = {channel: rank for rank, channel in enumerate(Channel)}
+"""A code's *rank* is that of the surest channel by which it has gone out. Lower is better."""
+_NOT_SENT = len(_RANKS)
 
 
 class _Part(NamedTuple):
@@ -37,7 +40,12 @@ class _Part(NamedTuple):
 
 
 class _Scope(NamedTuple):
-    """All that a vote's figures depend on. `revision` stands for the store's content."""
+    """All that a vote's figures depend on.
+
+    Attributes:
+        revision: stands for the store's content.
+        only: the ids of the members to count, or None for all.
+    """
 
     parts: tuple[_Part, ...]
     names: tuple[str, ...]
@@ -45,18 +53,19 @@ class _Scope(NamedTuple):
     is_meeting: bool
     has_sign_in: bool
     revision: str
+    only: frozenset[bytes] | None = None
 
 
 def count_invitations(
     client: Client, store: Store, vote: Vote, parts: Sequence[Election]
 ) -> Invitations | None:
-    """Return how the members of these `parts` of a vote were invited, or None (rule 1).
-
-    A page asks every few seconds, so the figures are kept until anything changes.
-    """
+    """Return how the members of these `parts` of a vote were invited, or None (rule 1)."""
     scope = _find_scope(client, store, vote, parts)
-    if scope is None:
-        return None
+    return None if scope is None else _count_once(store, scope)
+
+
+def _count_once(store: Store, scope: _Scope) -> Invitations | None:
+    """Keep the figures until anything changes, since a page asks every few seconds."""
     cached = _cache_slot(scope)
     if not cached:
         cached.append(_count(store, scope))
@@ -83,7 +92,7 @@ def count_uninvited_among(
             members.update(code_log.member_id(entry.salt) for entry in entries)
     if not members:
         return 0
-    invitations = _count(store, scope, only=members)
+    invitations = _count_once(store, scope._replace(only=frozenset(members)))
     return None if invitations is None else invitations.neither
 
 
@@ -114,34 +123,32 @@ def _describe_part(part: Election) -> _Part:
     return _Part(part.electorate, part.turnout.eligible + part.corrections.rekeyed)
 
 
-def _count(
-    store: Store, scope: _Scope, only: Collection[bytes] | None = None
-) -> Invitations | None:
+def _count(store: Store, scope: _Scope) -> Invitations | None:
     with store.reading():
         logs = [code_log.read_issues(store, part.electorate_id) for part in scope.parts]
         sent = {channel: _sent_in_time(store, scope, channel) for channel in Channel}
     if not all(map(_is_complete, scope.parts, logs)):
         return None
-    all_codes = _all_codes(logs)
-    members_by_channel = Counter[Channel | None]()
-    last_first_s = 0
-    for member, working_codes in _working_codes(logs, scope).items():
-        if only is not None and member not in only:
-            continue
-        if scope.is_meeting:  # rule 3
-            channel = _best_channel(sent, all_codes[member])
-        else:  # rule 4
-            channels = [_best_channel(sent, [code]) for code in working_codes]
-            channel = max(channels, key=_BEST_FIRST.index)
-        members_by_channel[channel] += 1
-        if channel in {Channel.MAILED, Channel.PRINTED}:
-            last_first_s = max(last_first_s, _first_time(sent, all_codes[member]))
+    rank_by_code = dict[bytes, int]()
+    for channel in reversed(Channel):
+        rank_by_code |= dict.fromkeys(sent[channel], _RANKS[channel])
+    if scope.is_meeting:
+        ranks = _ranks_in_meeting(logs[0], rank_by_code)
+    else:
+        ranks = _ranks_in_election(logs, rank_by_code)
+    if scope.only is not None:
+        ranks = {member: ranks[member] for member in scope.only & ranks.keys()}
+
+    invited = {member for member, rank in ranks.items() if rank <= _RANKS[Channel.PRINTED]}
+    first_times = _first_times(logs, [sent[Channel.MAILED], sent[Channel.PRINTED]])
+    last_first_s = max((first_times[member] for member in invited), default=0)
+    members_by_rank = Counter(ranks.values())
     return Invitations(
-        mailed=members_by_channel[Channel.MAILED],
-        printed=members_by_channel[Channel.PRINTED],
-        neither=members_by_channel[None],
+        mailed=members_by_rank[_RANKS[Channel.MAILED]],
+        printed=members_by_rank[_RANKS[Channel.PRINTED]],
+        neither=members_by_rank[_NOT_SENT],
         last_first_us=last_first_s * _SECOND_US,
-        exported=members_by_channel[Channel.EXPORTED],
+        exported=members_by_rank[_RANKS[Channel.EXPORTED]],
         has_sign_in=scope.has_sign_in,
     )
 
@@ -157,38 +164,41 @@ def _is_complete(part: _Part, issues: Sequence[Issue]) -> bool:
     return len(issues) >= part.least_issues
 
 
-def _all_codes(logs: Iterable[Sequence[Issue]]) -> dict[bytes, set[bytes]]:
-    """Return every code that each member has had."""
-    codes = defaultdict[bytes, set[bytes]](set)
-    for issues in logs:
-        for member, code in issues:
-            codes[member].add(code)
-    return codes
-
-
-def _working_codes(logs: Sequence[Sequence[Issue]], scope: _Scope) -> dict[bytes, set[bytes]]:
-    """Return the codes that open each member's ballots."""
-    if len(logs) == 1 and not scope.is_meeting:
+def _ranks_in_election(
+    logs: Sequence[Sequence[Issue]], rank_by_code: Mapping[bytes, int]
+) -> dict[bytes, int]:
+    """Return the worst rank among each member's working codes (rules 3 and 4)."""
+    if len(logs) == 1:
         # A member who has moved away still counts as entitled in this part, so their code stays.
         logs = [[(member, code) for member, code in logs[0] if code != NO_CODE]]
-    return _all_codes([list(with_code(issues).items()) for issues in logs])
+    ranks = dict[bytes, int]()
+    for issues in logs:
+        for member, code in with_code(issues).items():
+            rank = rank_by_code.get(code, _NOT_SENT)
+            ranks[member] = max(rank, ranks.get(member, rank))
+    return ranks
 
 
-def _best_channel(
-    sent: Mapping[Channel, Mapping[bytes, int]], codes: Collection[bytes]
-) -> Channel | None:
-    for channel, sent_at in sent.items():
-        for code in codes:
-            if code in sent_at:
-                return channel
-    return None
+def _ranks_in_meeting(
+    issues: Sequence[Issue], rank_by_code: Mapping[bytes, int]
+) -> dict[bytes, int]:
+    """Return the best rank among all codes that each present member has had (rule 3)."""
+    ranks = dict.fromkeys(with_code(issues), _NOT_SENT)
+    for member, code in issues:
+        if member in ranks:
+            ranks[member] = min(ranks[member], rank_by_code.get(code, _NOT_SENT))
+    return ranks
 
 
-def _first_time(sent: Mapping[Channel, Mapping[bytes, int]], codes: Collection[bytes]) -> int:
-    mailed = sent[Channel.MAILED]
-    printed = sent[Channel.PRINTED]
-    times = [sent_at[code] for sent_at in (mailed, printed) for code in codes if code in sent_at]
-    return min(times)
+def _first_times(
+    logs: Iterable[Sequence[Issue]], sent: Iterable[Mapping[bytes, int]]
+) -> dict[bytes, int]:
+    """Return when any code of each member first went out."""
+    first_times = dict[bytes, int]()
+    for sent_at, issues in product(sent, logs):
+        mails = ((member, sent_at[code]) for member, code in issues if code in sent_at)
+        code_log.keep_earliest(first_times, mails)
+    return first_times
 
 
 def count_in_two_districts(client: Client, store: Store, vote: Vote) -> int:

@@ -166,7 +166,7 @@ def keep_mailed(
         batches_by_name[name].append(batch)
     for name, own_batches in batches_by_name.items():
         sent_at = dict[bytes, int]()
-        _keep_earliest(sent_at, _sent_in_queue(store, own_batches, voters))
+        keep_earliest(sent_at, _sent_in_queue(store, own_batches, voters))
         _log_first_times(store, name, Channel.MAILED, sent_at)
 
 
@@ -178,7 +178,7 @@ def _log_first_times(
         return
     with store.transaction():
         logged = dict[bytes, int]()
-        _keep_earliest(logged, _SENT.iter_unpack(_read_entries(store, name, channel)))
+        keep_earliest(logged, _SENT.iter_unpack(_read_entries(store, name, channel)))
         entries = b"".join(
             _SENT.pack(code, time_s)
             for code, time_s in sorted(sent_at.items())
@@ -233,10 +233,10 @@ def read_sent(store: Store, names: Sequence[str], channel: Channel) -> dict[byte
     sent_at = dict[bytes, int]()
     with store.reading():
         for name in names:
-            _keep_earliest(sent_at, _SENT.iter_unpack(_read_entries(store, name, channel)))
+            keep_earliest(sent_at, _SENT.iter_unpack(_read_entries(store, name, channel)))
         if channel == Channel.MAILED:
             rows = store.query(f"{_BATCHES} AND election {_IN_LIST}", (json.dumps(names),))
-            _keep_earliest(sent_at, _sent_in_queue(store, [batch for batch, _ in rows]))
+            keep_earliest(sent_at, _sent_in_queue(store, [batch for batch, _ in rows]))
     return sent_at
 
 
@@ -270,7 +270,8 @@ def _sent_in_queue(
             yield bytes.fromhex(code_hash), int(changed)
 
 
-def _keep_earliest(sent_at: dict[bytes, int], mails: Iterable[tuple[bytes, int]]) -> None:
-    for code, time_s in mails:
-        if sent_at.setdefault(code, time_s) > time_s:
-            sent_at[code] = time_s
+def keep_earliest(sent_at: dict[bytes, int], mails: Iterable[tuple[bytes, int]]) -> None:
+    """Add some ids with their times, unless they are there with an earlier one."""
+    for key, time_s in mails:
+        if sent_at.setdefault(key, time_s) > time_s:
+            sent_at[key] = time_s

@@ -74,6 +74,12 @@ class Officer:
             self._show(self.browser.post(form.action, data=data))
         return self.text
 
+    def end_voting(self) -> str:
+        """End the voting of the election on this page, even if members are not invited."""
+        self.press("End voting now", {"sure": "yes"})
+        is_asked_again = any(label == "End voting anyway" for label, _, _ in self.page.buttons)
+        return self.press("End voting anyway") if is_asked_again else self.text
+
     def close_vote(self, *, times: int = 1) -> None:
         """Close a meeting's open vote, even if ballots are still missing."""
         if "still missing" in self.press("Close the vote", times=times):
