@@ -13,7 +13,9 @@ from quorate_office import sharing
 from quorate_office.folder_backup import backup_files
 from quorate_office.organisation.settings import change_settings
 from quorate_office.results import code_count
+from quorate_office.results.desk_facts import read_desk_facts
 from quorate_office.store.database import Store
+from quorate_office.votes.lookup import look_up
 from quorate_record.meetings import VoteDraft
 from support.nodes.cluster import LocalCluster, eventually
 from support.pages.counting_desk import PROVIDER, HostedOffice, words_in
@@ -22,7 +24,7 @@ from support.processes.cli_user import Desk
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 HOLDERS = "the server, the office key or the mailbox that sends the invitations could know all"
-NUMBER = "This desk showed or redirected"
+NUMBER = "The officers' desk showed or redirected"
 
 
 @pytest.fixture(scope="module")
@@ -229,6 +231,18 @@ def test_no_code_leaves_if_it_cannot_be_recorded(office):
     form = {"name": ann, "display_name": ann, "email": "ada@example.org", "group": "cyclists"}
     assert office.ada.post("/voter/save", data=form | {"weight": "1"}).status_code == 422
     assert office.codes[ann].email == "cyclists.ann@club.example"
+
+
+def test_set_counts_a_member_once_however_many_ballots_their_code_opens(office):
+    [climber] = enrol(office, "climbers", size=1)
+    hiker, _ = enrol(office, "hikers", size=2)
+    office.announce_set("hut", "climbers", "hikers")
+    office.edit(climber, email="ada@example.org")
+    office.ada.get("/letters/print", params={"batch": office.prepare_letters("hut", climber)})
+    office.ada.get("/letters/table", params={"batch": office.prepare_letters("hut", hiker)})
+    facts = read_desk_facts(office.client, office.folder, look_up(office.client, "hut"))
+    assert facts.code_count.total == 2
+    assert (facts.invitations.printed, facts.invitations.exported) == (1, 1)
 
 
 def total_in(office, folder, name, *, is_hosted=True):

@@ -16,8 +16,9 @@ from quorate_counting.publishing.desk_facts import NO_FACTS
 from quorate_office.elections import manage
 from quorate_office.elections.uninvited import count_uninvited
 from quorate_office.folder_backup import backup_files
-from quorate_office.mail import Mailer, State, link_requests
+from quorate_office.mail import Kind, Mailer, State, link_requests
 from quorate_office.mail.queue import MailQueue
+from quorate_office.mail.runs import Runs
 from quorate_office.results.desk_facts import read_desk_facts
 from quorate_office.roll import code_log
 from quorate_office.store.database import Store
@@ -339,6 +340,22 @@ def test_page_leads_with_the_uninvited_and_asks_again_before_the_end(club, offic
     assert club.client.get_election(name).state == ElectionState.OPEN
     officer.press("End voting anyway")
     assert club.client.get_election(name).state != ElectionState.OPEN
+
+
+@extended
+def test_page_leads_with_the_members_whose_mail_waits_for_the_daily_limit(club, officer, name):
+    club.announce(name)
+    mail_only(club, name, "Ada")
+    club.run("organisation set --daily-limit 1")
+    try:
+        officer.open(f"/mail?election={name}&kind=invitation")
+        officer.press("Send")
+        page = f"/election?name={name}"
+        eventually(lambda: "4 members are not invited" in officer.open(page), "the mail waits")
+        with MailQueue.open(Path()) as queue:
+            assert Runs(queue.store).for_everybody(name, Kind.INVITATION)
+    finally:
+        club.run("organisation set --daily-limit 0")
 
 
 def test_desk_ends_voting_at_once_when_everybody_is_invited(club, officer, name):

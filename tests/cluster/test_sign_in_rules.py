@@ -11,11 +11,14 @@ import pytest
 
 from quorate_client import ActionOutcome, AsyncClient, Client, Unauthenticated, VoterKey
 from quorate_office import folder_backup, sharing, sign_in
+from quorate_office.elections import manage
+from quorate_office.elections.uninvited import count_uninvited
 from quorate_office.erasure.stores import StoredPeople
 from quorate_office.letters.describing import election_from_cluster
 from quorate_office.letters.mailing import Mailing
 from quorate_office.organisation.settings import Organisation
 from quorate_office.paper import Poll, marking
+from quorate_office.results.desk_facts import read_desk_facts
 from quorate_office.roll import members
 from quorate_office.roll.accounts import set_account
 from quorate_office.roll.directory import Directory
@@ -123,6 +126,24 @@ def test_the_officer_sees_a_first_sign_in_under_another_name(office, member, nam
     sign_in.accept_name(office.codes, member)
     pin()
     assert sign_in.count_other_names(office.codes) == 0
+
+
+def test_both_desks_know_that_members_sign_in_and_so_need_no_invitation(office):
+    office.announce("open-door")
+    vote = look_up(office.client, "open-door", as_officer=True)
+    assert not read_desk_facts(office.client, office.folder, vote).invitations.has_sign_in
+    assert office.gets("ada", to="open-door") == "Ada"
+    for folder in office.folders:
+        invitations = read_desk_facts(office.client, folder, vote).invitations
+        assert (invitations.neither, invitations.has_sign_in) == (vote.turnout.eligible, True)
+    without_address = count_uninvited(office.client, office.folder, vote)
+    assert without_address < len(NAMES)
+    members.edit_member(office.client, office.codes, "Sue", email="")
+    try:
+        assert count_uninvited(office.client, office.folder, vote) == without_address + 1
+    finally:
+        members.edit_member(office.client, office.codes, "Sue", email="sue@example.org")
+        manage.annul(office.client, office.folder, vote, "The test is over")
 
 
 def test_account_with_hidden_addresses_is_not_reported_as_unlisted(office):

@@ -52,6 +52,7 @@ class MailState(NamedTuple):
         problem: why a batch has stopped with mail left, or an empty string.
         is_invitation_starting: the invitations have no batch yet, but need no officer to send them.
         singles: its single mail, by kind.
+        is_resting: the running mail waits for the daily limit, or for the mail server.
     """
 
     election: str
@@ -63,6 +64,7 @@ class MailState(NamedTuple):
     problem: str = ""
     is_invitation_starting: bool = False
     singles: Sequence[SingleMail] = ()
+    is_resting: bool = False
 
     def latest(self, kind: str) -> Batch | None:
         """Return the last batch of a kind."""
@@ -103,11 +105,13 @@ def read_mail_state(
     name = election if isinstance(election, str) else election.name
     mailer = Mailer(folder, organisation)
     try:
-        is_running = bool(sender.runs(name))
+        runs = sender.runs(name)
+        is_running = bool(runs)
+        is_resting = any(run.progress and run.progress.resume_at for run in runs)
         # This comes before the batches, so that a run which ends meanwhile is not missed.
         will_invite = not isinstance(election, str) and _will_invite(folder, election)
         state = MailState(name, mailer.batches(election), mailer.reminders(name), is_running)
-        state = state._replace(singles=read_single_mail(folder, name))
+        state = state._replace(singles=read_single_mail(folder, name), is_resting=is_resting)
         unfinished = [batch for batch in state.batches if batch.pending]
         if unfinished and not is_running:
             state = state._replace(problem=sender.problem(name, Kind(unfinished[-1].kind)))

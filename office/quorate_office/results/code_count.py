@@ -18,7 +18,7 @@ from quorate_client import Client, NotFound, QuorateError
 from quorate_client.acting import acting_officer
 from quorate_client.sealed.definition import added_voters
 from quorate_counting.definition import ELECTION_CODES
-from quorate_counting.publishing.code_count import NO_DESK, CodeCount, NoCount, Recipient, Way
+from quorate_counting.publishing.code_count import CodeCount, NoCount, Recipient, Way
 from quorate_office.accounts.disclosures import (
     ANY_ELECTION,
     EVERYBODY,

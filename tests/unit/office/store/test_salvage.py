@@ -74,6 +74,20 @@ def test_a_repair_that_loses_disclosures_ends_the_counts_of_codes(tmp_path):
         assert store.query("SELECT * FROM code_counts") == []
 
 
+@pytest.mark.parametrize("table", ["code_log_rows", "mail_batches", "mail_deliveries"])
+def test_a_repair_that_loses_mail_or_logged_codes_ends_the_counts_of_invitations(tmp_path, table):
+    with Store(tmp_path) as store:
+        store.query("INSERT INTO code_logs VALUES (x'01', 'cluster', 0, 0)")
+        [(page,)] = store.query("SELECT rootpage FROM sqlite_master WHERE name = ?", (table,))
+        [(page_size,)] = store.query("PRAGMA page_size")
+    with (tmp_path / STORE_FILE).open("r+b") as file:
+        file.seek((page - 1) * page_size)
+        file.write(bytes(page_size))
+    salvage(tmp_path)
+    with Store(tmp_path) as store:
+        assert store.query("SELECT * FROM code_logs") == []
+
+
 def test_a_sound_store_is_left_alone(path):
     salvage(path.parent)
     assert not losses(path.parent)

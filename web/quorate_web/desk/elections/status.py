@@ -196,7 +196,8 @@ async def status_of(ctx: DeskContext, vote: Vote) -> ElectionStatus:
 
 async def _uninvited(ctx: DeskContext, vote: Vote, mail: MailState) -> int:
     """Return how many members wait for an officer. Mail that is on its way needs none."""
-    is_on_its_way = mail.running or (mail.is_invitation_starting and not mail.problem)
+    is_sending = mail.running and not mail.is_resting
+    is_on_its_way = is_sending or (mail.is_invitation_starting and not mail.problem)
     if is_on_its_way or not vote.is_running:
         return 0
     return await ctx.desk.run(partial(count_uninvited, folder=ctx.desk.folder, vote=vote))
