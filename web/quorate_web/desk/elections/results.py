@@ -12,7 +12,6 @@ from quorate_counting.publishing.parts import AwaitedPart, PartResult
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.report import NamedVotes, Report
 from quorate_counting.publishing.sentences import Translate
-from quorate_office.elections.status import ElectionStatus
 from quorate_office.publishing import with_tellers
 from quorate_office.results.decisions import with_label
 from quorate_office.results.desk_facts import read_desk_facts
@@ -24,6 +23,7 @@ from quorate_office.results.roll_call import RollCall
 from quorate_office.votes.lookup import look_up
 from quorate_office.votes.vote import Vote, VoteKind
 from quorate_web.desk.elections.register import label_of
+from quorate_web.desk.elections.status import ElectionStatus
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.page import Page
 from quorate_web.server.phrasing import phrasing_in
