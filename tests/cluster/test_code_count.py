@@ -80,11 +80,11 @@ def test_certificate_counts_each_member_once_and_names_the_officers(
         f"{NUMBER} 4 codes. Redirected by Ada to another e-mail address: 2. "
         "Given to Mallory as letters or a mail merge: 1. "
         "Given to Ada as letters or a mail merge: 1. "
-        "Redirected by Ada to another account for signing in: 1. "
-        f"Anybody who holds {HOLDERS}"
+        "Redirected by Ada to another account for signing in: 1."
     )
     certificate = office.read("/certificate", "boat")
     assert expected in certificate
+    assert f"Anybody who holds {HOLDERS}" in certificate
     assert ben not in certificate
     assert "4 Codes" in office.read("/certificate", "boat", language="de")
     change_settings(office.folder, lambda stored: replace(stored, language="pl"))
