@@ -9,7 +9,8 @@ import pytest
 from quorate_counting import Context, Headcount, Question, count, pack
 from quorate_counting.doubts import Doubts
 from quorate_counting.publishing.export import page_environment
-from quorate_counting.publishing.sections import sections
+from quorate_counting.publishing.parts import Phrasing, label_parts
+from quorate_counting.publishing.report import report
 from quorate_counting.write_ins import CountInput, recount
 from quorate_office.i18n import LANGUAGES, Conventions, number_sample, translations
 from support.browsers.booth import serving
@@ -20,7 +21,8 @@ pytestmark = pytest.mark.long
 
 BOOTH = Path(__file__).parents[2] / "web/quorate_web/booth"
 RESULT = page_environment().from_string(
-    '{% import "result_macros.html" as parts %}{{ parts.result(questions, folded=true) }}'
+    '{% import "result_macros.html" as parts %}'
+    "{{ parts.outcomes(report) }}{{ parts.figures(report, folded=true) }}"
 )
 SHOWS_RESULTS = """async ({ html, language, sample, definition, results }) => {
   const { loadCatalogues, setLanguage } = await import("/ui/i18n.js");
@@ -91,9 +93,11 @@ def page(chromium):
         yield page
 
 
-def draw(publication, language="en", region=""):
+def draw(publication, language="en", region="", set_title=""):
     gettext = translations(language, Conventions(region)).gettext
-    return RESULT.render(questions=sections(publication, gettext))
+    phrasing = Phrasing(gettext)
+    parts = label_parts([publication], set_title, phrasing.name)
+    return RESULT.render(report=report(publication.title, parts, phrasing))
 
 
 def is_believed(page, html, publication, language="en", region=""):
@@ -103,6 +107,8 @@ def is_believed(page, html, publication, language="en", region=""):
         "language": language,
         "sample": number_sample(language, region),
         "definition": {
+            "title": definition.title,
+            "groups": definition.groups,
             "questions": [question.as_json() for question in definition.questions],
             "classes": [{"weight": 2 if definition.weighted else 1}],
             "weight_unit": definition.weight_unit,
@@ -143,6 +149,8 @@ def test_every_true_picture_is_believed(page, language):
         ("irv", ">34<", ">24<"),
         ("schulze", "3 of 3", "2 of 3"),
         ("grades", ">good<", ">best<"),
+        ("quorum", "serve on the board", "chair the meeting"),
+        ("quorum", "</li>\n</ul>", "</li><li>Treasurer: Ben</li></ul>"),
     ],
 )
 def test_a_changed_picture_is_not_believed(page, name, true, false):
@@ -177,3 +185,11 @@ def test_figures_are_read_as_the_region_writes_them(page, locale, true, misleadi
     assert is_believed(page, html, publication, language, region)
     for false in (misleading, true.replace("250", "251")):
         assert not is_believed(page, html.replace(true, false), publication, language, region)
+
+
+@pytest.mark.parametrize("label", ["members", "#2"])
+def test_outcome_under_another_district_is_not_believed(page, label):
+    publication = published(EXAMPLES["quorum"], title=f"Branch ({label})")
+    html = draw(publication, set_title="Branch")
+    assert is_believed(page, html, publication)
+    assert not is_believed(page, html.replace(">members<", ">South<", 1), publication)

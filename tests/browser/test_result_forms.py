@@ -7,22 +7,28 @@ import re
 import shutil
 import subprocess
 from collections import Counter
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 import rfc8785
+from playwright.sync_api import expect
 
 from quorate_cli.output.results import result_lines
 from quorate_counting import Question, count, pack
 from quorate_counting.definition import Definition
 from quorate_counting.display import isolated
+from quorate_counting.publishing.desk_facts import DeskFacts, Invitations
 from quorate_counting.publishing.export import write_csv, write_page
+from quorate_counting.publishing.parts import Phrasing, label_parts
 from quorate_counting.publishing.publication import Publication
-from quorate_counting.publishing.sections import sections
+from quorate_counting.publishing.report import report
 from quorate_counting.publishing.sentences import CountWording
 from quorate_office.publishing import write_certificate
+from quorate_proto.v1.election_pb2 import Election
 from quorate_web.server.rendering import Renderer
 from quorate_web.server.settings import Settings
+from quorate_web.site.views.results import ResultView
 from support.pages.accessibility import barriers
 from support.pages.pictures import save_picture
 from support.pages.window import DESKTOP, PHONE
@@ -89,6 +95,22 @@ def missing(publication, text):
     return figures(publication) - Counter(re.findall(r"\d+(?:\.\d+)?", ungrouped))
 
 
+def view_of(publication):
+    election = Election(name=publication.name)
+    return ResultView(
+        publication=publication, election=election, election_hash="", read_token="", restored=None
+    )
+
+
+def show_on_site(page, template, publications, set_title="", **given):
+    parts = label_parts(publications, set_title, isolated)
+    given["report"] = report(set_title or publications[0].title, parts, Phrasing())
+    given |= {"session": None, "is_form": False, "path": "/result", "asked_for": {}}
+    page.set_content(Renderer(Settings(cluster=BOOTH)).render(template, "en", given))
+    page.add_style_tag(path=BOOTH / "style.css")
+    page.add_style_tag(path=ROOT / "counting/quorate_counting/publishing/templates/result.css")
+
+
 @pytest.fixture(params=["file", "page"])
 def page(request, chromium, publication):
     context = chromium.new_context()
@@ -96,13 +118,7 @@ def page(request, chromium, publication):
     if request.param == "file":
         page.set_content(write_page(publication).decode())
     else:
-        given = {"publication": publication, "questions": sections(publication, name=isolated)}
-        given |= {"election": None, "election_hash": "", "restored": None, "remarks": []}
-        given |= {"session": None, "is_form": False, "path": "/result", "asked_for": {}}
-        given |= {"is_members_copy": False}
-        page.set_content(Renderer(Settings(cluster=BOOTH)).render("result.html", "en", given))
-        page.add_style_tag(path=BOOTH / "style.css")
-        page.add_style_tag(path=ROOT / "counting/quorate_counting/publishing/templates/result.css")
+        show_on_site(page, "result.html", [publication], result=view_of(publication))
     yield page
     context.close()
 
@@ -140,6 +156,41 @@ def test_outcomes_in_any_script_are_accessible(chromium, write):
         page = context.new_page()
         page.set_content(write(published(foreign, *map(EXAMPLES.get, kinds))).decode())
         assert barriers(page, write.__name__, "phone", "dark") == []
+
+
+def test_phone_shows_the_winners_of_four_offices_of_a_set_without_scrolling(chromium):
+    title = "Elections of the Riverside branch 2031"
+    names = ["Alexandra Archer-Smith", "Benjamin Bold", "Cynthia Clay", "Daniel Dunn"]
+    chair = counted(
+        "plurality", {"0": 5, "1": 3}, choices=names, text="Who shall chair the branch?"
+    )
+    fields = {"choices": names, "seats": 2, "max": 2, "text": "Who shall be our two delegates?"}
+    delegates = counted("plurality", {"01": 5, "02": 3}, **fields)
+    publications = [published(chair, chair, title=f"{title} (common questions)")]
+    for district in ("North", "South", "West"):
+        part = published(delegates, title=f"{title} ({district})")
+        publications.append(replace(part, definition=replace(part.definition, groups=(district,))))
+    views = dict(enumerate(map(view_of, publications)))
+    with chromium.new_page(viewport={"width": 375, "height": 667}) as page:
+        given = {"name": "branch", "results": views, "is_complete": True}
+        show_on_site(page, "set_result.html", publications, title, **given)
+        save_picture(page, "phone/result of a set")
+        expect(page.locator(".winners").nth(3)).to_be_in_viewport(ratio=1)
+
+
+@pytest.mark.parametrize("language", ["en", "de", "fr"])
+@pytest.mark.parametrize("paper", ["A4", "Letter"])
+def test_certificate_with_two_questions_fits_one_page(chromium, language, paper):
+    quorum = {"at_least": "1/3"}
+    choices = ["Ann Archer", "Ben Bold", "Cyn Cole", "Dan Dale", "Eva Eck", "Fay Fox"]
+    votes = {"012": 30, "013": 20, "145": 10}
+    board = counted("plurality", votes, choices=choices, seats=3, max=3, quorum=quorum)
+    fee = counted("motion", {"0": 30, "1": 15, "2": 15}, quorum=quorum)
+    facts = DeskFacts(invitations=Invitations(60, 35, 5, 1_929_400_000_000_000))
+    certificate = write_certificate(published(board, fee), language=language, facts=facts)
+    with chromium.new_page() as page:
+        page.set_content(certificate.decode())
+        assert len(re.findall(rb"/Type /Page\b", page.pdf(format=paper))) == 1
 
 
 def test_the_terminal_has_every_figure_and_whole_names(publication):

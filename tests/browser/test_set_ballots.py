@@ -10,7 +10,7 @@ from quorate_office.roll.links import checking_link
 from quorate_office.sign_in import ballots as sign_in
 from quorate_proto.signing.codes import derive_part_code
 from quorate_record.formats.definition import format_fingerprint
-from support.clubs.districts import KINDS, MEMBERS, USUAL, Union, part_names
+from support.clubs.districts import KINDS, MEMBERS, USUAL, Union
 from support.clubs.electorates import HELD, PLAIN
 from support.pages.accessibility import barriers
 from support.pages.congress import Congress
@@ -267,6 +267,12 @@ def downloaded(page, role):
     return download.value.path().read_bytes()
 
 
+def open_own_page(page, index):
+    part = page.locator(".set-part").nth(index)
+    part.locator("summary").click()
+    part.locator(".hint a").click()
+
+
 @extended
 @pytest.mark.parametrize("kind", [HELD])
 def test_result_has_all_districts_and_checks_both_votes(council, union, congress, phone):
@@ -289,8 +295,9 @@ def test_result_has_all_districts_and_checks_both_votes(council, union, congress
     page.context.clear_cookies()
     page.goto(site + mailed)
     expect(counted).to_have_text(["Your vote is in the count"] * 2)
-    own_first = [congress.common, congress.south, congress.north]
-    expect(page.locator(".set-part > h2")).to_have_text(own_first)
+    expect(page.locator(".set-part summary")).to_have_text(["Common questions", "South", "North"])
+    expect(page.locator(".outcome-list .district-tag")).to_have_text(["South", "North"])
+    expect(page.locator(".card:has(.outcome-list) + #own-votes")).to_be_visible()
     sees(page, "Who shall be the North's delegate?", "result")
 
     page.goto(site + congress.link("Eli"))
@@ -303,24 +310,33 @@ def test_result_has_all_districts_and_checks_both_votes(council, union, congress
     page.click("#entrance [type=submit]")
     expect(counted).to_have_count(2)
     sees(page, "Ihre Stimme", "result in German")
-    page.locator(".set-part > .hint a").nth(1).click()
+    open_own_page(page, 1)
     expect(page.locator(".vote-check .done")).to_have_count(1)
 
-    def with_other_figure(route):
+    def with_other_winner(route):
+        """Change only the list of outcomes, and leave the figures as they are."""
         response = route.fetch(url=route.request.url.replace(DOMAIN, "127.0.0.1"))
-        route.fulfill(response=response, body=response.text().replace(">Sam<", ">Sue<"))
+        route.fulfill(response=response, body=response.text().replace(">Sal<", ">Sam<", 1))
 
-    page.route(f"{site}/result?*", with_other_figure)
+    page.route(f"{site}/result?*", with_other_winner)
     page.goto(f"{site}/result?{urlencode({'name': congress.name})}")
-    expect(page.locator("#own-votes .flaw")).to_have_count(1)
+    expect(page.locator("h1 + #own-votes .disproved")).to_have_count(1)
     expect(counted).to_have_count(1)
-    expect(page.locator(".disproved")).to_have_count(1)
+    expect(page.locator(".outcome-list .struck .district-tag")).to_have_text("South")
+    sees(page, "South", "result disproved")
 
-    elsewhere = phone(mailed)
-    expect(elsewhere.locator("#own-votes")).to_contain_text("This browser cannot check your vote")
+    check_on_another_phone(phone(mailed), congress.do(union.client.find_set, congress.name).terms)
 
-    terms = congress.do(union.client.find_set, congress.name).terms
-    elsewhere.locator(".set-part > .hint a").nth(1).click()
+
+def check_on_another_phone(elsewhere, terms):
+    expect(elsewhere.locator(".own-part")).to_have_count(0)
+    not_here = "This browser cannot check your vote"
+    expect(elsewhere.locator(".card:has(.outcome-list) + #own-votes")).to_contain_text(not_here)
+    elsewhere.wait_for_load_state("networkidle")
+    assert elsewhere.inner_text("main").count(not_here) == 1
+    sees(elsewhere, not_here, "result elsewhere")
+
+    open_own_page(elsewhere, 1)
     elsewhere.locator("summary", has_text="Download and check").click()
     sees(elsewhere, "Each ballot of this election has its own record", "downloads")
     assert downloaded(elsewhere, "link") == terms.part_list.written
@@ -339,7 +355,8 @@ def test_small_print_and_certificate_are_those_of_the_whole(union, congress, pho
     page = phone(congress.page_link("/result"))
     sees(page, "A name was missing.", f"{label(kind)} result")
     page.get_by_role("link", name="Certificate to print").click()
-    expect(page.locator(".set-part > h2")).to_have_text(part_names(congress.name))
+    expect(page.locator(".outcome-list .district-tag")).to_have_text(["North", "South"])
+    expect(page.locator(".set-part h3")).to_have_text(["Common questions", "North"])
     expect(page.locator(".signers")).to_have_count(1)
     sees(page, "A name was missing.", f"{label(kind)} certificate")
 

@@ -252,6 +252,8 @@ def _arrange_paragraphs(
     """Sort the sentences that the headline lacks by how near to it they belong."""
     final_ties = [tie for tie in words.result.ties if _is_final(tie)]
     sentences = [*section_verdict.explanation, *section_verdict.reasons]
+    if words.question.method == "plurality" and words.result.valid:  # its name explains it
+        sentences = [*section_verdict.reasons]
     sentences += [words.tie(tie) for tie in final_ties if not words.is_in_outcome(tie)]
 
     def take(topic: Collection[str]) -> list[str]:

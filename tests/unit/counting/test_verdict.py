@@ -71,6 +71,12 @@ def wording(example):
     return CountWording(question, result, question.choices)
 
 
+def sentences_of(said):
+    """Return a verdict's sentences as pages have them. Plurality's is the name of its method."""
+    sentences = (*said.explanation, *said.reasons)
+    return [sentence.replace("The most votes win.", "Most votes win,") for sentence in sentences]
+
+
 def text_of(page):
     body = re.sub(r"</?(bdi|span)[^>]*>", "", page.decode().partition("<body>")[2])
     return " ".join(unescape(re.sub("<[^>]*>", " ", body)).split())
@@ -84,7 +90,7 @@ def test_the_verdict_is_the_same_in_every_form(example):
     for write in (write_page, write_certificate):
         page = text_of(write(publication))
         assert " ".join([section.headline.word, *section.headline.names]) in page
-        assert all(page.count(sentence) == 1 for sentence in (*said.explanation, *said.reasons))
+        assert all(page.count(sentence) == 1 for sentence in sentences_of(said))
     rows = csv.DictReader(io.StringIO(write_csv(publication).decode("utf-8-sig")))
     assert f"outcome: {said}" in [row["what"] for row in rows]
     first, *table = result_lines(publication)
@@ -99,7 +105,7 @@ def test_the_verdict_is_the_same_in_every_form(example):
 def test_a_page_of_several_questions_has_each_sentence_once(example):
     other = EXAMPLES["star" if example == "schulze" else "schulze"]
     said, text = verdict(wording(example)), text_of(write_page(published(EXAMPLES[example], other)))
-    assert all(text.count(each) == 1 for each in (*said.explanation, *said.reasons))
+    assert all(text.count(each) == 1 for each in sentences_of(said))
 
 
 def test_a_missed_majority_is_shown_beside_its_outcome():

@@ -108,7 +108,8 @@ async function checkSet(setCode, links) {
       }
       raiseAlarm();
     };
-    const findDrawing = () => make("div", {}, drawings.map((drawing) => drawing.cloneNode(true)));
+    // Copies in a list of their own, so that the check sees no other part.
+    const findDrawing = () => make("div", {}, make("ul", { class: "outcome-list" }, drawings.map((drawing) => drawing.cloneNode(true))));
     await check(ownBox, ballot, { findDrawing, elsewhere: [make("span", { class: "not-here" })], onShown });
   }
 }

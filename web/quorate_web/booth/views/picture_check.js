@@ -31,6 +31,8 @@ const MOTION_SEGMENTS = ["rect.yes", "rect.no", "rect.abstain"];
  */
 export function showsResults(page, { title, groups, questions, classes, weight_unit: unit = "" }, results) {
   const hasDecimalShares = unit.startsWith("0.") && classes.some(({ weight }) => weight > 1);
+  const listed = page.querySelectorAll(".outcome-list > li");
+  if (listed.length > 0 && listed.length !== questions.length) return false;
   const districts = [...page.querySelectorAll(".outcome-list .district-tag")];
   if (!districts.every((district) => isOwnDistrict(district, title, groups))) return false;
   return questions.every((defined, index) => {
