@@ -172,6 +172,15 @@ def _check_code_count(world, election, certificate):
         world.log(f"the certificate counts {len(taken)} in {election}")
 
 
+def _check_invitations(world, election):
+    """Check that the desk's figures, if it has any, cover each entitled member once."""
+    installation = world.installation
+    vote = look_up(installation.client, election.name, as_officer=True)
+    invitations = read_desk_facts(installation.client, installation.folder, vote).invitations
+    if invitations is not None and not vote.meeting:
+        assert invitations.members == vote.turnout.eligible, f"{invitations} in {election}"
+
+
 def check_every_form(world, election):
     """Check a result at the command line, at the voting site and at the desk."""
     installation = world.installation
@@ -184,6 +193,7 @@ def check_every_form(world, election):
     certificate = installation.run("election", "certificate", name)
     _check_page(election, certificate, "the command's certificate")
     _check_code_count(world, election, words_of(certificate))
+    _check_invitations(world, election)
     for form, check in site_checks.items():
         served = world.read_site(f"/result.{form}?name={name}", election)
         check(election, served.decode(), f"the site's {form}")

@@ -328,7 +328,9 @@ class Desk(CommandLine):
         self._manage(first, "runoff", runoff_ends=f"{runoff.ends:%Y-%m-%dT%H:%M}", **names)
 
     def close(self, election):
-        self._manage(election, "close")
+        self._open("/election", name=election.name)
+        # The question about uninvited members is answered at once, so that a mishap meets the end.
+        self._send("/election/close", button={"anyway": "yes"})
 
     def extend(self, election, ends):
         self._open("/election", name=election.name)

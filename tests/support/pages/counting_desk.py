@@ -132,7 +132,13 @@ class HostedOffice(ExitStack):
         spare = self._send(page, "/secret/backup", self.confirmed("/secret/backup"))
         spare.raise_for_status()
         self._send(page, "/secret/announce").raise_for_status()
-        eventually(lambda: self.client.find_set(name) or name in self._election_names(), "open")
+
+        def is_announced():
+            if election_set := self.client.find_set(name):
+                return not election_set.unannounced
+            return name in self._election_names()
+
+        eventually(is_announced, "it is open")
         return spare.content
 
     def _draft(self, name, group, settings):
