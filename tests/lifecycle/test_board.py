@@ -122,7 +122,8 @@ def test_silent_director_is_reminded_once_and_denies_consent(world):
     assert WORDING in text_of(reminder)
     world.clock.shift(timedelta(hours=2))
     for _, result in secretary.await_mail(len(DIRECTORS)):
-        assert "Rejected: 2 yes, 0 no." in text_of(result)
+        assert "\nRejected\n" in text_of(result)
+        assert "Yes: 2\nNo: 0" in text_of(result)
         assert "that is 3 of 3." in text_of(result)
     assert_no_more_mail(world)
 

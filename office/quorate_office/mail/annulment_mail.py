@@ -14,6 +14,7 @@ from dataclasses import replace
 from quorate_client import Client
 from quorate_client.errors import local_error
 from quorate_office.letters.recipients import printed_numbers
+from quorate_office.mail import committee_notices
 from quorate_office.mail.deliveries import Batch, Kind, State
 from quorate_office.mail.planning import failed_addresses, stalled_addresses
 from quorate_office.mail.queue import MailQueue
@@ -112,9 +113,11 @@ def find_untold_removals(
 
 
 def _recent_names(store: Store) -> list[str]:
-    mailed = "SELECT election FROM mail_batches GROUP BY election ORDER BY max(id) DESC LIMIT ?"
+    mailed = """SELECT election FROM mail_batches WHERE election NOT LIKE ? || '%'
+        GROUP BY election ORDER BY max(id) DESC LIMIT ?"""
     printed = "SELECT election FROM mail_words WHERE kind = 'printed-0' LIMIT ?"
-    rows = store.query(mailed, (MAX_RECENT,)) + store.query(printed, (MAX_RECENT,))
+    rows = store.query(mailed, (committee_notices.MAIL_PREFIX, MAX_RECENT))
+    rows += store.query(printed, (MAX_RECENT,))
     return list(dict.fromkeys(name for (name,) in rows))
 
 
