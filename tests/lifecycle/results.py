@@ -15,6 +15,8 @@ from difflib import ndiff
 from lifecycle.bylaws import MEANINGS
 from lifecycle.model import CANDIDATES, MOTION, NEW_NAMES
 from lifecycle.notation import as_weights
+from quorate_office.results.desk_facts import read_desk_facts
+from quorate_office.votes.lookup import look_up
 from support.services.mail_server import text_of
 
 _NAMES = *CANDIDATES, *NEW_NAMES
