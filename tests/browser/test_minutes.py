@@ -16,6 +16,7 @@ import pytest
 
 from quorate_cli.main import main
 from quorate_client import Client
+from quorate_counting.publishing.annulment import AnnulledPart
 from quorate_office.meetings import audit, audit_offline, hands, minutes_page
 from quorate_office.meetings.door import valid_letter
 from quorate_office.meetings.members import MeetingMembers
@@ -191,8 +192,10 @@ def test_the_minutes_say_who_ran_the_meeting_and_how_each_vote_was_taken(owners)
         "Members 11 (1,000 shares) Attended in person 9 Only by proxy 2 Guests with a proxy Gus",
         "The meeting was duly called on 1 March.",
         "The chair's note: Mr Dunn asks to record that he finds the &lt;lift&gt; too dear.",
-        "Adopted: 900 yes, 80 no by shares.",
-        "Rejected: 700 yes, 300 no by shares; 5 yes, 6 no by heads. The majority by heads",
+        "Adopted. Votes by shares: Yes 900 (91.8%), No 80 (8.2%)",
+        "Rejected The majority by heads was missed.",
+        "Rejected. Votes by shares: Yes 700 (70.0%), No 300 (30.0%)",
+        "Votes by heads: Yes 5 (45.5%), No 6 (54.5%)",
         "1 ballot was on paper. 1 voter was marked for paper, but their paper is missing.",
         (
             "Yes: Ada Abel (125.50 shares), Ben Bold (74.50 shares), Cyn Cole (100 shares), "
@@ -206,7 +209,7 @@ def test_the_minutes_say_who_ran_the_meeting_and_how_each_vote_was_taken(owners)
         "Jon Judd 300 Gus Lawyer (guest, no member)",
     ):
         assert words in minutes
-    by_hands = minutes.partition("6. Paint")[2].partition("7. Allow")[0]
+    by_hands = minutes.partition("The votes")[2].partition("6. Paint")[2].partition("7. Allow")[0]
     assert "Show of hands at" in by_hands
     assert "Ballots cast" not in by_hands
     assert "afterwards" not in minutes
@@ -227,7 +230,7 @@ def test_the_minutes_say_when_hands_were_entered_afterwards(owners):
 @in_thread
 def test_the_minutes_translate_why_a_restore_annulled_a_vote(owners):
     found = read_minutes(owners.client, owners.folder, owners.letters, "agm")
-    votes = [found.votes[0]._replace(publication=None, annulled_because=REASON)]
+    votes = [found.votes[0]._replace(publication=None, annulment=AnnulledPart("", REASON))]
     assert b"une panne" in minutes_page.write_minutes(found._replace(votes=votes), language="fr")
 
 

@@ -244,7 +244,9 @@ def test_a_result_that_the_checked_list_does_not_give_is_an_alarm(voter, change)
     window.page.reload()
     says(window.page, "not the one that the published ballots give", alarm=True)
     expect(window.page.locator(".plot")).to_be_hidden()
-    expect(window.page.locator(".card")).to_have_css("text-decoration-line", "line-through")
+    for card in ("outcome-list", "figures"):
+        struck = window.page.locator(f"h1 + .vote-check ~ .card:has(.{card})")
+        expect(struck).to_have_css("text-decoration-line", "line-through")
     expect(verify).to_be_visible()
     assert not barriers(window.page, "check/false-result", "phone")
 

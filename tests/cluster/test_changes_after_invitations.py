@@ -86,8 +86,8 @@ ELECTION_CHANGES = {
         settings=USUAL + "\npublish_by_hand = true",
         steps=["Bo votes Ann", "election close NAME --yes", "publish"],
         link="See the result",
-        mail=("results", "Ann is elected"),
-        paper="Ann is elected",
+        mail=("results", "Elected: Ann"),
+        paper="Elected Ann",
     ),
     "annulled before the first ballot": Change(
         actions=["annul"],
@@ -195,16 +195,16 @@ ELECTION_CHANGES = {
         question=CHAIR + '\nties = "lot"',
         steps=["Bo votes Ann", "Cal votes Ben", "finish"],
         link="See the result",
-        mail=("results", "the lot decided a tie"),
-        paper="the lot decided a tie",
+        mail=("results", "The lot decided a tie"),
+        paper="The lot decided a tie",
     ),
     "write-ins reviewed": Change(
         actions=["write-ins"],
         question=CHAIR + "\nwrite_ins = true",
         steps=["Bo votes --write-in Zoe", "finish", "review"],
         link="See the result",
-        mail=("results", "Zoe is elected"),
-        paper="Zoe is elected",
+        mail=("results", "Elected: Zoe"),
+        paper="Elected Zoe",
     ),
     "run-off": Change(
         actions=["announce"],
@@ -225,16 +225,16 @@ ELECTION_CHANGES = {
         actions=["disclose"],
         steps=["Bo votes Ann", "finish", "election disclose NAME --yes"],
         link="See the result",
-        mail=("results", "Ann is elected"),
-        paper="Ann is elected",
+        mail=("results", "Elected: Ann"),
+        paper="Elected Ann",
     ),
     "ballots deleted": Change(
         actions=["delete", "expire"],
         has_electorate=False,  # an electorate is deleted too, and then nobody can be written to
         steps=["Bo votes Ann", "finish", "election delete NAME --yes"],
         link="The ballots of this election were deleted",
-        mail=("results", "Ann is elected"),
-        paper="Ann is elected",
+        mail=("results", "Elected: Ann"),
+        paper="Elected Ann",
     ),
 }
 

@@ -490,7 +490,7 @@ def test_a_notice_a_test_and_the_result_have_no_real_code(officer, server, clien
     assert [mail["Subject"] for mail in (notice, test, result)] == [
         f"{start}: The board" for start in ("Coming up", "[Test] Please vote", "Result")
     ]
-    assert "Who chairs?\nAnn is elected." in text_of(result)
+    assert "Who chairs?\nElected: Ann\n" in text_of(result)
     everything = "".join(text_of(mail) for mail in (notice, test, result)).replace("-", "")
     assert not [each for each in CodeList(Path("letters.csv")) if each.code in everything]
     assert "has no mail of chiar" in officer.type("mail", "forget", "chiar", "--yes")

@@ -154,11 +154,12 @@ def test_a_meeting_with_proxies_and_a_late_arrival_ends_in_its_minutes(run):
     for text in (
         "In the old mill.",
         "Members 40 Attended in person 18 Only by proxy 2",
-        "1. Approve the accounts? Adopted: 2 yes, 1 no",
+        "1. Approve the accounts? Adopted",
+        "Yes 2 (",
         "Present in person 17 Represented by proxy 3 Excluded Member 02 Entitled to vote 19",
         f"Result hash {first['result']['digest']}",
         "at least two thirds of the votes present or represented",
-        "Annulled Too &lt;few&gt;",
+        "Annulled An election officer gave this reason: Too &lt;few&gt;",
         "3. Never asked? Not put to the vote",
     ):
         assert text in words_of(page)

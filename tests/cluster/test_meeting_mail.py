@@ -209,11 +209,13 @@ def test_results_list_every_item_and_the_minutes_outlast_the_mail_records(manage
     assert sorted(mails) == MAILED
     letter = manager.letters("results")
     for text in (" ".join(mails["ann"].split()), letter):
-        assert re.search(r"1\. Paint the hall\? Adopted: 215 yes, 85 no.*show of hands", text)
-        assert "2. Mend the roof? Annulled. Miscounted" in text
-        assert "3. Report of the board Item without a vote." in text
-        assert "4. Sell the attic? Not put to the vote." in text
-        assert "code" not in text
+        outcome = r"1\. Paint the hall\? Adopted .* yes and no votes were needed, that is 151\."
+        assert re.search(rf"{outcome}.*The figures.*Yes: 215 No: 85.*show of hands", text)
+        assert "2. Mend the roof? Annulled An election officer gave this reason: Miscounted" in text
+        assert "3. Report of the board Item without a vote" in text
+        assert "4. Sell the attic? Not put to the vote" in text
+        assert "code" not in text.partition("How the vote was run")[0]
+        assert not re.search(r"code=|[A-Z0-9]{4}-[A-Z0-9]{4}", text)
     assert f"/result?name={name}-1#t=" in mails["ann"]
 
     recorded = manager.mailings_in_minutes()
@@ -364,7 +366,7 @@ def test_results_have_the_outcome_of_a_secret_vote(manager):
     manager.run(f"meeting close {name} --yes")
     manager.run(f"meeting end {name} --yes")
     text = manager.mail("results")["ann"]
-    assert "Rejected: 1 yes, 2 no.\nYes: 1\nNo: 2\nAbstain: 0\nSecret vote.\n" in text
+    assert re.search(r"\nRejected\n.*Secret vote\.\nYes: 1\nNo: 2\nAbstain: 0\n", text, re.DOTALL)
     assert "To see whether a secret ballot was cast in your name" in text
 
 

@@ -142,7 +142,7 @@ def test_an_election_from_draft_to_result_while_its_leader_dies(
     }
     published = fetch_publication(client, "board", client.get_results("board"))
     assert (published.committed, published.content) == (True, results[0])
-    assert "Chosen: bell." in re.sub("<[^>]*>", "", write_page(published).decode())
+    assert re.search(r"Chosen\s+bell\b", re.sub("<[^>]*>", "", write_page(published).decode()))
     with pytest.raises(PermissionDenied, match="fewer than 20 ballots"):
         client.list_answers("board", "chair")
     cluster.same_digest()

@@ -258,7 +258,7 @@ def test_district_with_too_few_ballots_holds_up_no_other(union, officer, server)
 
     follow(officer, opened, "mail results", "--yes")
     mail = last_text(server, "Eli")
-    assert "Nia is elected" in mail
+    assert "Elected: Nia" in mail
     assert "Votes withheld: 1. They are too few to keep them secret" in mail
     assert "weight" not in mail
     assert "Deleted the key" in follow(officer, opened, "election confirm", "--yes")

@@ -203,7 +203,7 @@ def test_secret_ballots_are_verified_and_certified_together(union, name, quorate
     assert page.index(common) < page.index(north) < page.index(south)
     assert "A name was &lt;missing&gt;." in page
     assert page.count("We certify") == page.count("Voting closed") == 1
-    assert page.count("Entitled to vote") == 2
+    assert page.count("voters voted") == 2
     assert fingerprint_option(union, name)[1] in page
 
 

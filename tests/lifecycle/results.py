@@ -24,7 +24,7 @@ _SECOND = rf"(?:(?:,| and)? (?:{'|'.join(_NAMES)})\b)"
 _OUTCOME = re.compile(
     r"(Adopted|Rejected|No decision)\b|([A-Z]\w+|nobody) is elected"
     rf"|([A-Z]\w+{_SECOND}) are elected"
-    rf"|(?:[Cc]hosen:|Chosen|Elected) ([A-Z]\w+{_SECOND}?)"
+    rf"|(?:[Cc]hosen:|Chosen|Elected:?) ([A-Z]\w+{_SECOND}?)"
 )
 """A sentence or headline that announces an outcome. Exactly one group matches."""
 _REMARK = re.compile(r"\((?:[^()]|\([^()]*\))*\)")

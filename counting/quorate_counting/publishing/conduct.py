@@ -260,7 +260,9 @@ def _describe_moves(
     if others <= 0:
         return
     sentences = [
-        gettext("Members who joined a district after the announcement: {}.").format(others)
+        gettext("Members who joined a district after the announcement: {}.").format(
+            decimal(others, 0, gettext)
+        )
     ]
     if not facts.is_from_desk:
         sentences.append(

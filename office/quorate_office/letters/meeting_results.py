@@ -79,16 +79,16 @@ def meeting_report(
     with_wording: bool,
     region: str = "",
 ) -> Report:
-    """Return the report, which has a part for each vote.
+    """Return the report, which has a part for each item.
 
     An outcome has its item's number and title, and `with_wording` its questions' whole text too.
     """
     gettext = phrasing.gettext
-    votes = [item for item in results.items if item.vote.draft.questions]
-    parts = [_as_part(item, gettext, language, region) for item in votes]
+    items = results.items
+    parts = [_as_part(item, gettext, language, region) for item in items]
     whole = report("", parts, phrasing, results.facts, results.member_changes)
     outcomes = [
-        _with_item(outcome, votes[outcome.part], gettext, with_wording=with_wording)
+        _with_item(outcome, items[outcome.part], gettext, language, with_wording=with_wording)
         for outcome in whole.outcomes
     ]
     return replace(whole, outcomes=outcomes)
@@ -104,7 +104,7 @@ def _as_part(item: ItemResult, gettext: Translate, language: str, region: str) -
 
 
 def _with_item(
-    outcome: Outcome, item: ItemResult, gettext: Translate, *, with_wording: bool
+    outcome: Outcome, item: ItemResult, gettext: Translate, language: str, *, with_wording: bool
 ) -> Outcome:
     colon = gettext(":")
     draft = item.vote.draft
@@ -116,7 +116,9 @@ def _with_item(
         wording = f"{gettext('Amendment to item {}').format(item.amends)}{colon} {wording}"
 
     headline = outcome.headline
-    if item.vote.state in {VoteState.PREPARED, VoteState.OPENING}:
+    if not draft.questions:
+        headline = Headline(Wording(language).plain("meeting.without_vote"), "dash")
+    elif item.vote.state in {VoteState.PREPARED, VoteState.OPENING}:
         headline = Headline(gettext("Not put to the vote"), "dash")
     elif item.annulment and item.annulment.reason == REASON:
         reason = gettext(
@@ -134,7 +136,7 @@ def describe_results(results: MeetingResults, mailing: Mailing, language: str) -
     shown = meeting_report(
         results, phrasing, language, with_wording=True, region=mailing.conventions.region
     )
-    votes = [item.vote for item in results.items if item.vote.draft.questions]
+    votes = [item.vote for item in results.items]
     links = {
         figures.part: mailing.page_url("result", votes[figures.part].name)
         for figures in shown.figures

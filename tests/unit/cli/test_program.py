@@ -241,7 +241,7 @@ def test_a_certificate_is_written_in_the_language_and_name_given(terminal: Termi
     page = Path("lunch.html").read_text("utf-8")
     assert '<html lang="de">' in page
     assert "Ruderclub" in page
-    assert 'Gewählt ist <bdi translate="no">soup</bdi>.' in page
+    assert re.search(r'<strong>Gewählt</strong>.*?<span><bdi translate="no">soup<', page, re.DOTALL)
 
 
 def test_an_election_can_be_extended(terminal: Terminal) -> None:
