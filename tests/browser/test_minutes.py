@@ -196,7 +196,8 @@ def test_the_minutes_say_who_ran_the_meeting_and_how_each_vote_was_taken(owners)
         "Rejected The majority by heads was missed.",
         "Rejected. Votes by shares: Yes 700 (70.0%), No 300 (30.0%)",
         "Votes by heads: Yes 5 (45.5%), No 6 (54.5%)",
-        "1 ballot was on paper. 1 voter was marked for paper, but their paper is missing.",
+        "Item 5: 1 ballot was on paper.",
+        "Papers that the tellers report as missing: 1.",
         (
             "Yes: Ada Abel (125.50 shares), Ben Bold (74.50 shares), Cyn Cole (100 shares), "
             "Dan Dunn (50 shares), Jon Judd (300 shares, represented by Gus Lawyer) "

@@ -160,11 +160,13 @@ def test_the_result_begins_with_every_outcome(chromium, council, officer, server
         expect(page.locator(".outcome")).to_have_count(2)
         text = read(page)
         expect(page.locator(".outcome").last).to_be_in_viewport(ratio=1)
-        assert [text.count(each) for each in ("The lot", "Adopted", "withdrew")] == [1, 1, 1]
-        expect(page.locator(".chart").first).to_be_in_viewport(ratio=1)
-    page.get_by_text("The votes in detail").click()
+        assert [text.count(each) for each in ("The lot", "Adopted", "were needed")] == [1, 1, 1]
+        expect(page.get_by_text("The figures")).to_be_in_viewport(ratio=1)
+    page.get_by_text("The figures").click()
     text = read(page)
-    assert [text.count(each) for each in ("the lot", "at random", "The quorum was")] == [1, 0, 1]
+    assert text.count("withdrew") == 1
+    expect(page.locator(".chart")).to_have_count(2)
+    assert [text.count(each) for each in ("he lot", "at random", "The quorum was")] == [1, 0, 1]
 
     page.clock.install()  # replaces `Date`, as some extensions do
     page.get_by_text("Download and check").click()
@@ -190,7 +192,9 @@ def test_an_older_secret_ballot_warns_of_misplaced_answers(chromium, council, of
 
     page = follow(chromium, last_mail(server))
     warning = "the answers were in the wrong order"
-    expect(page.locator(".headline").last).to_contain_text(warning)
+    expect(page.locator(".caveat:has(+ .outcome-list)")).to_contain_text(
+        f"60 euros?”: Warning: {warning}"
+    )
     page.get_by_role("link", name="Verify this election").click()
     expect(page.locator("section.answer").last).to_contain_text(warning)
     expect(page.locator("section.answer").first).not_to_contain_text(warning)

@@ -327,7 +327,17 @@ MEETING_CHANGES = {
 }
 
 WITHOUT_A_ROW = {
-    "It comes before any invitation.": ["draft", "drop-electorate", "freeze", "thaw", "set"],
+    "It comes before any invitation.": [
+        "draft",
+        "drop-electorate",
+        "freeze",
+        "thaw",
+        "set",
+        "committee-decides",
+    ],
+    "A decision's voters are fixed, and a director who leaves is mailed; see test_committees.py.": [
+        "committee"
+    ],
     "It follows the annulment of a set's parts, which has its own mail.": ["set-give-up"],
     "It changes nothing that a member was told.": [
         "take-over",

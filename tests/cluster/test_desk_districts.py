@@ -139,7 +139,7 @@ def test_secret_ballots_go_from_the_form_to_their_deletion_with_one_step_each(un
     part_list = officer.browser.get("/record/parts", params={"name": name})
     assert part_list.content == union.client.find_set(name).terms.part_list.written
     in_full = show(officer, name, "/result")
-    assert re.search("common questions.*Ann.*North.*Nia.*South.*Sal.*Table \\(CSV\\)", in_full)
+    assert re.search(r"Ann.*North.*Nia.*South.*Sal.*The figures.*Table \(CSV\)", in_full)
     assert "Sal" not in show(officer, part_names(name)[1], "/result")
     show(officer, name)
 

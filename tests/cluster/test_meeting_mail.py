@@ -134,7 +134,7 @@ class Manager:
     def mailings_in_minutes(self):
         minutes = words_of(self.run(f"meeting minutes {self.name}"))
         label = "Invitation|Notice of changes|Reminder|Notice of the results"
-        counts = r"(?: (?:E-mails sent|Letters printed): \d+\.)+"
+        counts = r"(?: (?:E-mails sent|Letters printed): \d+\.)*"
         return re.findall(rf"({label}) \w+day, \d+ \w+ \d{{4}}, [\d:]+ UTC\.({counts})", minutes)
 
 
@@ -182,11 +182,13 @@ def test_each_owner_is_told_once_what_is_new_to_them(manager):
 
     assert "Please note these changes" not in manager.mail("remind")["ann"]
     assert manager.mailings_in_minutes() == [
-        ("Invitation", " E-mails sent: 3. Letters printed: 1."),
+        ("Invitation", ""),
         ("Notice of changes", " E-mails sent: 3."),
         ("Notice of changes", " E-mails sent: 3. Letters printed: 1."),
         ("Reminder", " E-mails sent: 3."),
     ]
+    minutes = words_of(manager.run(f"meeting minutes {manager.name}"))
+    assert "every member was invited. By e-mail: 3. By printed letter: 1." in minutes
 
 
 @pytest.mark.extended

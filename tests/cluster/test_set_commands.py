@@ -334,4 +334,4 @@ def test_result_mail_has_a_district_that_was_annulled_without_a_ballot(union, of
     officer.type("election", "close", NAME, "--yes")
     counts_of(officer)
     officer.type("mail", "results", NAME, "--yes")
-    assert re.search(r"\(South\) Annulled.*Sal is not eligible", last_text(server, "Eli"))
+    assert re.search(r"South Annulled.*Sal is not eligible", last_text(server, "Eli"))

@@ -1,6 +1,7 @@
 """A member of a set of elections on a real node: in a program, a script or a terminal."""
 
 import json
+import re
 import shlex
 import shutil
 from itertools import count
@@ -200,7 +201,8 @@ def test_secret_ballots_are_verified_and_certified_together(union, name, quorate
     assert len(json.loads(quorate("verify", name, "--json"))["ballots"]) == 2
 
     page = quorate(*certify)
-    assert page.index(common) < page.index(north) < page.index(south)
+    assert re.search(r"Ann.*North.*Nia.*South.*Annulled.*The figures", page, re.DOTALL)
+    assert page.index(common) < page.index(north)  # with their hashes
     assert "A name was &lt;missing&gt;." in page
     assert page.count("We certify") == page.count("Voting closed") == 1
     assert page.count("voters voted") == 2
@@ -216,7 +218,7 @@ def test_desk_shows_and_certifies_the_whole_set(union, name):
     with officer_at_desk(union.folder) as officer:
         for path in ("/result", "/certificate"):
             officer.open(f"{path}?{urlencode({'name': name})}")
-            assert all(title in officer.text for title in parts)
+            assert re.search("The figures.*Common questions.*North.*South", officer.text, re.DOTALL)
             assert "Who shall be the South's delegate?" in officer.text
         assert officer.text.count("We certify") == 1
 

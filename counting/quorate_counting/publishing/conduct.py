@@ -80,7 +80,9 @@ def describe_conduct(
         sentences = [
             (label, list(describe(publication, phrasing))) for label, publication in labelled
         ]
-        return merge_sentences(sentences, gettext, total=len(labelled))
+        # A figure of each vote of a meeting must not be read as one of the whole meeting.
+        is_meeting = len(parts) > 1 and not is_set
+        return merge_sentences(sentences, gettext, total=0 if is_meeting else len(labelled))
 
     invitations = _describe_invitations(facts, phrasing)
     has_uninvited = facts.invitations is not None and facts.invitations.neither > 0

@@ -66,6 +66,12 @@ class Desk(CommandLine):
 
     def _show(self, response):
         """Make a response the current page, and return it. Raises RefusedError."""
+        if response.url.path == "/announcing":  # on a busy machine, a set takes more than a request
+            address = str(response.url)
+            wait_until(
+                lambda: "/announcing/now" not in self._browser.get(address).text, "the job is done"
+            )
+            response = self._browser.get(address)
         assert response.status_code < 500, f"{response.url.path}: {response.text}"
         if response.headers["Content-Type"].startswith("text/html"):
             self._html = response.text
