@@ -73,7 +73,8 @@ def test_published_outcome_is_told_everywhere_and_outlasts_the_deletion(club):
     assert "Adopted" not in club.outsider().get("/result?name=boat").text
 
     before = sentences_on(club, "boat")
-    assert before == f"{COUNTED} (TIME). {ADOPTED}: 2 yes, 1 no."
+    rule = "More than half of yes and no votes were needed, that is 2."
+    assert before == f"{COUNTED} (TIME). {ADOPTED}: 2 yes, 1 no. {rule}"
     club.run("election delete boat --yes")
     assert sentences_on(club, "boat") == before
 

@@ -1,6 +1,7 @@
 """Quorums, motions, withdrawals, casting votes and run-offs on real nodes, plain and sealed."""
 
 import json
+import re
 from collections.abc import Iterator
 from dataclasses import replace
 from datetime import UTC, timedelta
@@ -161,7 +162,9 @@ def test_an_officer_takes_a_meeting_from_the_quorum_to_the_run_off(
     fee = result["outcomes"][0]
     assert (fee["decision"], fee["casting_vote"]) == ("rejected", "no")
     certificate = desk.type("election", "certificate", "agm", "--zone", "UTC")
-    assert "casting vote: 2 yes, 2 no." in certificate
+    assert re.search(
+        r"Rejected</strong></p>\s*<p>The chair&#39;s casting vote decided", certificate
+    )
     assert client.get_election("agm").definition_hash.hex() in certificate
     closed = client.get_election("agm").end_time.ToDatetime()
     assert closed.year <= client.cluster_clock().year

@@ -58,6 +58,13 @@ class Figures(NamedTuple):
     sections: Sequence[Section]
     named_votes: Sequence[NamedVotes] = ()
 
+    @property
+    def common_rules(self) -> list[str]:
+        """The rules that all of several questions have, such as a quorum."""
+        first, *others = self.sections
+        shared = [rule for rule in first.rules if all(rule in other.rules for other in others)]
+        return shared if others else []
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Report:
