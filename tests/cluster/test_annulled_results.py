@@ -74,7 +74,7 @@ def test_published_outcome_is_told_everywhere_and_outlasts_the_deletion(club):
 
     before = sentences_on(club, "boat")
     rule = "More than half of yes and no votes were needed, that is 2."
-    assert before == f"{COUNTED} (TIME). {ADOPTED}: 2 yes, 1 no. {rule}"
+    assert before == f"{COUNTED} (no name was recorded, TIME). {ADOPTED}: 2 yes, 1 no. {rule}"
     club.run("election delete boat --yes")
     assert sentences_on(club, "boat") == before
 

@@ -142,7 +142,7 @@ def test_register_shows_uninvited_members_a_redirected_link_and_an_annulled_resu
         rows = list(csv.DictReader(file.splitlines()))
         assert list(rows[0])[:10] == RELEASED_COLUMNS
         facts = (
-            "members not invited: 3 of 3",
+            "3 of 3 members were not invited",
             "redirected",
             r"had been counted when an election officer annulled it \(Ada, .*Adopted: 3 yes, 0 no",
         )

@@ -4,10 +4,13 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from quorate_counting.display import isolated
+from quorate_counting.publishing.headline import headline
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.question_wording import wording
-from quorate_counting.publishing.sentences import Translate
-from quorate_counting.publishing.verdict import announcement
+from quorate_counting.publishing.sentences import CountWording, Translate
+from quorate_counting.publishing.verdict import grounds, verdict
+
+_DECIDED = frozenset({"adopted", "rejected"})
 
 
 class AnnulledPart(NamedTuple):
@@ -58,9 +61,8 @@ class AnnulledPart(NamedTuple):
     ) -> str:
         if not self.at_us:
             return gettext("It had been counted when an election officer annulled it.")
-        signature = format_time(self.at_us)
-        if self.officer:
-            signature = f"{name(self.officer)}, {signature}"
+        officer = name(self.officer) if self.officer else gettext("no name was recorded")
+        signature = f"{officer}, {format_time(self.at_us)}"
         sentence = gettext(
             "It had been counted when an election officer annulled it ({signature})."
         )
@@ -75,10 +77,17 @@ class AnnulledPart(NamedTuple):
 
         sentences = list[str]()
         for question, result in publication.counted:
-            outcome = announcement(wording(publication, question, result, gettext, name))
+            outcome = _describe_outcome(wording(publication, question, result, gettext, name))
             sentence = gettext("The annulled result: {outcome}")
             if len(publication.results) > 1:
                 sentence = gettext("The annulled result of “{question}”: {outcome}")
             text = name(" ".join(question.text.split()))
             sentences.append(sentence.format(question=text, outcome=outcome))
         return sentences
+
+
+def _describe_outcome(words: CountWording) -> str:
+    """Return an outcome that no longer holds: it says neither "is elected" nor what comes next."""
+    if words.question.counting_method.is_motion and words.result.decision in _DECIDED:
+        return " ".join([verdict(words).headline, *grounds(words)])
+    return headline(words).as_text(words.gettext) + "."

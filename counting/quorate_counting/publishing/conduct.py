@@ -71,7 +71,8 @@ def describe_conduct(
     standing = [(part.label, part.publication) for part in parts if part.publication]
     publications = [publication for _, publication in standing]
     is_set = any(part.is_in_set for part in parts)
-    with_figures = [("", _add_up(publications))] if is_set and standing else standing
+    latecomers = _count_latecomers(parts)
+    with_figures = [("", _add_up(publications, latecomers))] if is_set and standing else standing
 
     def for_each(
         labelled: Sequence[tuple[str, Publication]],
@@ -95,7 +96,7 @@ def describe_conduct(
 
     other = [] if has_uninvited else [invitations]
     if is_set:
-        other += _describe_moves(publications, facts, gettext)
+        other += _describe_moves(publications, latecomers, facts, gettext)
     other += for_each(with_figures, _describe_late_changes)
     other += _describe_member_changes(member_changes, gettext)
     other += for_each(with_figures, _describe_paper)
@@ -113,7 +114,7 @@ def _describe_invitations(facts: DeskFacts, phrasing: Phrasing) -> str:
     gettext = phrasing.gettext
     if not facts.is_from_desk:
         return gettext(
-            "This copy does not say how many members were invited. The officers' certificate does."
+            "This copy does not say how many members were invited. Ask the officers for theirs."
         )
     if facts.invitations is None:
         return gettext("The officers' desk does not know how many members were invited.")
@@ -129,8 +130,12 @@ def _count_invitations(invitations: Invitations, phrasing: Phrasing) -> Iterator
         "total": decimal(invitations.members, 0, gettext),
     }
     sentence = gettext("The officers' desk reports that every member was invited.")
-    if invitations.neither:
-        sentence = gettext("The officers' desk reports members not invited: {neither} of {total}.")
+    if invitations.neither == 1:
+        sentence = gettext("1 of {total} members was not invited, the officers' desk reports.")
+    elif invitations.neither:
+        sentence = gettext(
+            "{neither} of {total} members were not invited, the officers' desk reports."
+        )
     elif invitations.exported:
         sentence = gettext("The officers' desk does not know whether every member was invited.")
     yield sentence.format(**figures)
@@ -159,8 +164,8 @@ def _describe_codes(facts: DeskFacts, phrasing: Phrasing) -> Iterator[str]:
 
 def _describe_two_districts(facts: DeskFacts, gettext: Translate) -> Iterator[str]:
     if members := facts.in_two_districts:
-        singular = gettext("The officers' desk reports that 1 member could vote in two districts.")
-        plural = gettext("The officers' desk reports that {} members could vote in two districts.")
+        singular = gettext("1 member could vote in two districts, the officers' desk reports.")
+        plural = gettext("{} members could vote in two districts, the officers' desk reports.")
         yield (singular if members == 1 else plural).format(members)
 
 
@@ -241,24 +246,21 @@ def _describe_member_changes(changes: MemberChanges, gettext: Translate) -> Iter
             yield sentence.format(decimal(count, 0, gettext))
 
 
-def _count_latecomers(publications: Sequence[Publication]) -> int:
+def _count_latecomers(parts: Sequence[Part]) -> int:
     """Return the members who are known to have joined a set late, and not just changed districts.
 
-    A part that is for all groups has exactly those among its added members.
+    The part with the common questions has exactly those among its added members.
     """
-    groups = {group for publication in publications for group in publication.definition.groups}
-    for publication in publications:
-        if len(publications) > 1 and groups == set(publication.definition.groups):
-            return publication.corrections.added
-    return 0
+    common = [part.publication for part in parts if part.publication and not part.district]
+    return common[0].corrections.added if common else 0
 
 
 def _describe_moves(
-    publications: Sequence[Publication], facts: DeskFacts, gettext: Translate
+    publications: Sequence[Publication], latecomers: int, facts: DeskFacts, gettext: Translate
 ) -> Iterator[str]:
     """Yield a set's other added members. The nodes cannot tell whether they had a district."""
     added = count_members(publications, lambda publication: publication.corrections.added)
-    others = added - _count_latecomers(publications) - facts.in_two_districts
+    others = added - latecomers - facts.in_two_districts
     if others <= 0:
         return
     sentences = [
@@ -268,12 +270,12 @@ def _describe_moves(
     ]
     if not facts.is_from_desk:
         sentences.append(
-            gettext("The officers' certificate says whether any could vote in two districts.")
+            gettext("This copy does not say whether any of them could vote in two districts.")
         )
     yield " ".join(sentences)
 
 
-def _add_up(publications: Sequence[Publication]) -> Publication:
+def _add_up(publications: Sequence[Publication], latecomers: int) -> Publication:
     """Return one publication with the corrections and paper of a set. A member counts once."""
 
     def total(count: Callable[[Publication], int]) -> int:
@@ -284,7 +286,7 @@ def _add_up(publications: Sequence[Publication]) -> Publication:
 
     knows_marks = all(part.corrections.disputed_marks is not None for part in publications)
     corrections = Corrections(
-        added=_count_latecomers(publications),
+        added=latecomers,
         rekeyed=total(lambda part: part.corrections.rekeyed),
         may_be_blocked=True,
         disputed=Headcount(

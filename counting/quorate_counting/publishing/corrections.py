@@ -99,6 +99,7 @@ def _describe_counts(
                 "Unused codes that were replaced, or blocked because their member changed groups: "
                 "{}."
             )
+            singular = plural
         yield (singular if corrections.rekeyed == 1 else plural).format(corrections.rekeyed)
     if corrections.disputed.voters:
         yield from _describe_disputes(corrections, gettext)

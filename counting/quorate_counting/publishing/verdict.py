@@ -87,15 +87,6 @@ def brief_verdict(words: CountWording) -> str:
     return " ".join((full_verdict.headline, *full_verdict.reasons))
 
 
-def announcement(words: CountWording) -> str:
-    """Return the outcome in one line, with its rule and what else a reader must know beside it."""
-    standing_ties = [words.tie(tie) for tie in words.result.ties if not tie.chosen]
-    sentences = [verdict(words).headline, *warnings(words), *grounds(words), *standing_ties]
-    sentences += describe_tied_winners(words)
-    sentences += [*_describe_withdrawals(words), *_describe_doubts(words)]
-    return " ".join(dict.fromkeys(sentences))
-
-
 def find_tied_winners(question: Question, result: Result) -> list[tuple[int, ...]]:
     """Return the groups of tied winners. Party lists win seats, and so have no order to misread."""
     return [] if question.counting_method.lists else result.tied_winners()

@@ -33,6 +33,7 @@ class Passage(NamedTuple):
 
     Attributes:
         lead: stands in large type between the heading and the lines.
+        grave: the lines that nobody may miss. They stand first, and in bold.
         has_blocks: each of the `lines` is a paragraph of several.
     """
 
@@ -41,6 +42,7 @@ class Passage(NamedTuple):
     link: str = ""
     link_label: str = ""
     lead: str = ""
+    grave: Sequence[str] = ()
     small_print: str = ""
     has_blocks: bool = False
 
@@ -49,7 +51,8 @@ class Passage(NamedTuple):
         """The passage as plain text, without its link."""
         if self.has_blocks:
             return "\n\n".join([self.heading, *self.lines])
-        text = "\n".join(filter(None, (self.heading, self.lead, *self.lines)))
+        grave = [f"(!) {line}" for line in self.grave]
+        text = "\n".join(filter(None, (self.heading, self.lead, *grave, *self.lines)))
         return f"{text}\n\n{self.small_print}" if self.small_print else text
 
 

@@ -53,8 +53,9 @@ def lay_out(
         passages.append(Passage(report.labels["figures"], blocks, has_blocks=True))
     conduct = report.conduct
     small_print = one_line(" ".join(conduct.caveats))
-    lines = [one_line(line) for line in conduct.lines]
-    return [*passages, Passage(conduct.heading, lines, small_print=small_print)]
+    grave = [one_line(line) for line in conduct.grave]
+    lines = [one_line(line) for line in conduct.other]
+    return [*passages, Passage(conduct.heading, lines, grave=grave, small_print=small_print)]
 
 
 def _outcome_passage(outcome: Outcome, gettext: Translate) -> Passage:

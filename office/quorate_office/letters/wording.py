@@ -521,12 +521,14 @@ class Wording:
     def cancelled(self, mailing: Mailing) -> str:
         """Return why an election is annulled, or when a meeting was to be, without markup."""
         if isinstance(mailing.ballot, AnnulledElection):
-            sentences = [self.annulled_because(mailing.ballot.annulment.reason)]
-            sentences += self._annulled_counts(mailing, mailing.ballot)
-            sentences.append(self.plain("mail.annulled.next"))
+            reason = self.annulled_because(mailing.ballot.annulment.reason)
+            counts = " ".join(self._annulled_counts(mailing, mailing.ballot))
+            what_follows = self.plain("mail.annulled.next")
             if mailing.ballot.is_part:
-                sentences.append(self.plain("set.annulled"))
-            return " ".join(sentences)
+                what_follows += " " + self.plain("set.annulled")
+            if not counts:
+                return f"{reason} {what_follows}"
+            return f"{reason}\n\n{counts}\n\n{what_follows}"
         if mailing.ballot is None or not mailing.ballot.opens_us:
             return ""
         starts = self._local_time(mailing, mailing.ballot.opens_us)

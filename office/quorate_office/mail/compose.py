@@ -142,6 +142,8 @@ class Composer:
         self._opening = own_paragraphs or [self._standard("text")]
         if own_paragraphs and kind == Kind.CANCELLATION:  # nobody may miss that
             self._opening.insert(0, self._standard("text"))
+        if decision and kind == Kind.CANCELLATION:  # its title is only the wording's beginning
+            self._opening.append(decision.heading(gettext))
         if decision and decision.committee:
             label = gettext("Board or committee") + self._text("colon")
             self._opening.append(f"{label} {one_line(decision.committee)}")

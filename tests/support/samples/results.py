@@ -98,9 +98,9 @@ EXAMPLES = {
 
 
 def as_sentence(page):
-    """Return a page's HTML, with an outcome's word and its first note joined as in a verdict."""
+    """Return a page or a mail, with an outcome's word and its first note joined as in a verdict."""
 
     def join(match):
         return f"{match[1]}: {match[2].lower()}"
 
-    return re.sub(r"(No decision)</strong></p>\s*<p>(\w)", join, page)
+    return re.sub(r"(No decision)(?:</strong></p>\s*<p>|\n)(\w)", join, page)

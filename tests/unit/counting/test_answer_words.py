@@ -8,7 +8,9 @@ from quorate_counting.formats.sheet_cells import CellReader
 from quorate_counting.naming import find_choice
 from quorate_counting.publishing.rule_wording import describe_reading
 from quorate_counting.publishing.sentences import CountWording
-from quorate_counting.publishing.verdict import announcement, brief_verdict, verdict, warnings
+from quorate_counting.publishing.verdict import brief_verdict, verdict, warnings
+from support.samples.result_mail import result_mail
+from support.samples.results import published
 
 
 def motion(*choices):
@@ -52,7 +54,7 @@ def test_an_older_election_is_counted_as_before_and_its_verdict_warns():
     assert result.decision == "adopted"
     assert verdict(words).headline.endswith("so this result may be wrong.")
     assert warnings(words) == ["Contre counts as Yes.", "Pour counts as No."]
-    for text in (brief_verdict(words), announcement(words)):
+    for text in (brief_verdict(words), " ".join(result_mail(published((words.question, result))))):
         assert "this result may be wrong. Contre counts as Yes. Pour counts as No." in text
 
 

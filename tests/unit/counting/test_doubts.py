@@ -2,6 +2,7 @@
 
 import json
 import random
+import re
 from collections import Counter
 from dataclasses import replace
 
@@ -14,10 +15,9 @@ from quorate_counting.doubts import Doubts, assess
 from quorate_counting.publishing.corrections import describe_corrections, describe_dispute
 from quorate_counting.publishing.export import write_csv, write_json, write_page
 from quorate_counting.publishing.publication import Corrections, PaperCount
-from quorate_counting.publishing.question_wording import wording
-from quorate_counting.publishing.verdict import announcement
 from quorate_counting.registry import METHODS
 from quorate_office.publishing import write_certificate
+from support.samples.result_mail import result_mail
 from support.samples.results import EXAMPLES, as_sentence, counted, published
 from support.samples.uncounted import UncountedCase
 from support.second_reader.doubts import Doubt
@@ -38,9 +38,9 @@ def with_marks(pair, marks, *, done=False):
 
 def forms(publication):
     files = (write(publication).decode() for write in (write_csv, write_json, write_page))
-    spoken = announcement(wording(publication, *publication.counted[0]))
+    mail = "\n".join(result_mail(publication))
     certificate = write_certificate(publication).decode()
-    return [*files, certificate, "\n".join(result_lines(publication)), spoken]
+    return [*files, certificate, "\n".join(result_lines(publication)), mail]
 
 
 @pytest.mark.long
@@ -123,7 +123,7 @@ def test_a_meetings_vote_states_its_late_marks_although_no_paper_was_counted(don
 )
 def test_missing_papers_and_too_few_uncounted_ones_only_add_a_sentence(marks, done, sentence):
     for text in forms(with_marks(counted("motion", {"0": 4, "1": 1}), marks, done=done)):
-        assert "Adopted: 4 yes, 1 no." in text or "<strong>Adopted</strong>" in text
+        assert re.search(r"Adopted: 4 yes, 1 no\.|<strong>Adopted</strong>|\nAdopted\n", text)
         assert sentence in text
 
 

@@ -74,13 +74,21 @@ def test_ordinary_vote_has_only_the_line_on_its_invitations():
 def test_mail_and_certificate_have_the_desks_facts_in_the_same_words():
     codes = CodeCount(total=1, recipients=[Recipient(Way.ADDRESS, "Otto", 1)], is_hosted=True)
     facts = DeskFacts(invitations=Invitations(6, 0, 5, MONDAY_US), code_count=codes)
-    for text in documents(published(BOARD), facts):
-        assert (
-            "The officers' desk reports members not invited: 5 of 11. By e-mail: 6. By printed "
-            "letter: 0. The last member was first invited on Monday, 24 February 2031, 11:46 UTC. "
+    lines = (
+        (
+            "5 of 11 members were not invited, the officers' desk reports. By e-mail: 6. By "
+            "printed letter: 0. The last member was first invited on Monday, 24 February 2031, "
+            "11:46 UTC."
+        ),
+        (
             "The officers' desk showed or redirected 1 code. Redirected by Otto to another e-mail "
-            "address: 1." in text
-        )
+            "address: 1."
+        ),
+    )
+    certificate, mail = documents(published(BOARD), facts)
+    for line in lines:
+        assert line in certificate
+        assert f"(!) {line}" in mail
 
 
 @pytest.mark.parametrize(
@@ -146,7 +154,7 @@ def test_set_has_a_line_for_each_fact_and_counts_a_member_once():
     )
     assert shown.conduct.lines[1:] == [
         "2 members were added after the announcement.",
-        "1 code was replaced before it had been used to vote.",
+        "Unused codes that were replaced, or blocked because their member changed groups: 1.",
         "An officer ended the voting early. It was to run until 2031-02-27 23:06 UTC.",
         "South: Notice on the ballot since 2031-02-24 11:46 UTC: “Typo”",
     ]
@@ -160,14 +168,12 @@ def test_members_moved_after_voting_are_not_called_added():
         part("South", ("South",), added=2),
     ]
     at_desk = report_of_set(parts, replace(ALL_INVITED, in_two_districts=2)).conduct
-    assert at_desk.grave == [
-        "The officers' desk reports that 2 members could vote in two districts."
-    ]
+    assert at_desk.grave == ["2 members could vote in two districts, the officers' desk reports."]
     assert len(at_desk.other) == 1
     on_site = report_of_set(parts, NO_FACTS).conduct
     assert on_site.lines[1] == (
         "Members who joined a district after the announcement: 2. "
-        "The officers' certificate says whether any could vote in two districts."
+        "This copy does not say whether any of them could vote in two districts."
     )
 
 
@@ -182,7 +188,7 @@ def test_district_annulled_after_its_count_has_a_grave_line():
         at_us=MONDAY_US,
     )
     [line] = report_of_set([part("North", ("North",)), annulled]).conduct.grave
-    assert re.fullmatch(r"South: It had been counted .*Otto, 2031-02-24.* Ann is elected\.", line)
+    assert re.fullmatch(r"South: It had been counted .*Otto, 2031-02-24.* Elected: Ann\.", line)
 
 
 def test_warning_that_one_outcome_may_be_wrong_names_it_before_all_outcomes():

@@ -12,11 +12,9 @@ from quorate_counting import Context, Headcount, count
 from quorate_counting.answers import SPOILT_PACKED
 from quorate_counting.publishing.export import write_csv, write_json, write_page
 from quorate_counting.publishing.publication import PaperCount
-from quorate_counting.publishing.question_wording import wording
 from quorate_counting.publishing.rule_wording import describe_rules
 from quorate_counting.publishing.sections import sections
 from quorate_counting.publishing.turnout import describe_turnout
-from quorate_counting.publishing.verdict import announcement
 from quorate_office.i18n import translations
 from quorate_office.publishing import write_certificate
 from support.samples.double_majority import ABSTAIN, HALF, NO, YES, count_both, motion
@@ -61,7 +59,7 @@ def test_every_form_has_both_majorities_in_shares_and_names_the_missed_one():
         ):
             assert words in text
         assert "41250" not in text
-    assert announcement(wording(both, *both.counted[0])).startswith(
+    assert str(sections(both)[0].verdict).startswith(
         "Rejected: 412.50 yes, 225.50 no by shares; 1 yes, 2 no by heads. "
         "The majority by heads was missed."
     )

@@ -22,9 +22,10 @@ from quorate_counting.publishing.rule_wording import describe_withdrawal
 from quorate_counting.publishing.sections import sections
 from quorate_counting.publishing.sentences import CountWording
 from quorate_counting.publishing.turnout import describe_turnout
-from quorate_counting.publishing.verdict import announcement, grounds, verdict
+from quorate_counting.publishing.verdict import grounds, verdict
 from quorate_office.i18n import translations
 from quorate_office.publishing import write_certificate
+from support.samples.result_mail import result_mail
 from support.samples.results import EXAMPLES, counted, published
 
 MORE_THAN_HALF = "More than half of yes and no votes were needed, that is 11."
@@ -280,5 +281,5 @@ def test_a_withdrawal_says_before_and_after_that_ballots_become_void():
     assert "a minority of the voters may then elect" in minority
     assert "move up" in describe_withdrawal(EXAMPLES["withdrawn"][0])[-1]
     words = CountWording(question, result, question.choices)
-    for said in (str(verdict(words)), announcement(words)):
+    for said in (str(verdict(words)), " ".join(result_mail(published((question, result))))):
         assert "Void votes in all: 3 of 6. The majority is calculated without them." in said

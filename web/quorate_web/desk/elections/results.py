@@ -96,7 +96,7 @@ async def certificate(ctx: DeskContext) -> Response:
 
 
 async def report_so_far(ctx: DeskContext, status: ElectionStatus) -> Report | None:
-    """Return the outcomes and figures for an election's own page, once any part has a result."""
+    """Return the report for an election's own page, once any part has a result."""
     results = list[PartResult]()
     for part in status.parts:
         election = part.election
@@ -106,7 +106,8 @@ async def report_so_far(ctx: DeskContext, status: ElectionStatus) -> Report | No
             results.append(part.publication or AwaitedPart(election.title, election.name))
     if not any(isinstance(result, Publication) for result in results):
         return None
-    report = report_on(status.vote, results, phrasing_in(ctx, ctx.language, results))
+    facts = await ctx.desk.run(partial(read_desk_facts, folder=ctx.desk.folder, vote=status.vote))
+    report = report_on(status.vote, results, phrasing_in(ctx, ctx.language, results), facts)
     return report.with_named_votes(await _read_named_votes(ctx, status.publication, ctx.gettext))
 
 
