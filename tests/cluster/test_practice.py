@@ -118,7 +118,7 @@ def test_early_beginning_asks_and_a_rehearsal_leaves_the_meeting_as_it_is(client
         desk.follow("Add an amendment")
         desk.press("Save", {"q0.text": "Paint it blue?"}, times=2)
         minutes = desk.open("/meeting/minutes?name=agm")
-    assert re.findall(r"\d\w?\. [\w :]+\?", minutes) == [
+    assert re.findall(r"\d\w?\. [\w :]+\?", minutes) == 2 * [  # the outcomes, and the votes
         "1a. Amendment to item 1: Paint it blue?",
         "1. Paint the hall?",
         "2. Sell the barn?",
