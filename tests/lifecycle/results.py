@@ -299,7 +299,7 @@ def check_minutes(world, meeting, votes):
         for vote in votes:
             section = words_of(_section_on(vote, page))
             check_text(vote, section, "the minutes")
-            _check_papers_and_hands(vote, section, "the minutes")
+            _check_papers_and_hands(vote, f"{section} {_conduct_of(section, page)}", "the minutes")
             if vote.amendment:
                 _check_amended(vote, section)
             replaces_annulled_vote = vote.name.endswith("-hands")
@@ -320,6 +320,15 @@ def _check_amended(motion, section):
         f"Put to the vote as amended: {re.escape(motion.id)}"
     )
     assert re.search(history, section), f"the minutes hide how {motion} was amended: {section}"
+
+
+def _conduct_of(section, minutes):
+    """Return the lines of "How the vote was run" that hold for the item of this section."""
+    number = section.partition(". ")[0].split()[-1]
+    [conduct] = re.findall(r'<ul class="conduct">(.*?)</ul>', minutes, re.DOTALL)
+    lines = [words_of(line) for line in conduct.split("</li>")]
+    is_own = re.compile(rf"(Item \w+; )*Item {number}[;:]|(?!Item )").match
+    return " ".join(filter(is_own, lines))
 
 
 def _section_on(vote, minutes):

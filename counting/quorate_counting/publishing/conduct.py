@@ -71,8 +71,8 @@ def describe_conduct(
     standing = [(part.label, part.publication) for part in parts if part.publication]
     publications = [publication for _, publication in standing]
     is_set = any(part.is_in_set for part in parts)
-    latecomers = _count_latecomers(parts)
-    with_figures = [("", _add_up(publications, latecomers))] if is_set and standing else standing
+    common = _find_common(parts)
+    with_figures = [("", _add_up(publications, common))] if is_set and standing else standing
 
     def for_each(
         labelled: Sequence[tuple[str, Publication]],
@@ -96,7 +96,7 @@ def describe_conduct(
 
     other = [] if has_uninvited else [invitations]
     if is_set:
-        other += _describe_moves(publications, latecomers, facts, gettext)
+        other += _describe_moves(publications, common.added, facts, gettext)
     other += for_each(with_figures, _describe_late_changes)
     other += _describe_member_changes(member_changes, gettext)
     other += for_each(with_figures, _describe_paper)
@@ -246,13 +246,14 @@ def _describe_member_changes(changes: MemberChanges, gettext: Translate) -> Iter
             yield sentence.format(decimal(count, 0, gettext))
 
 
-def _count_latecomers(parts: Sequence[Part]) -> int:
-    """Return the members who are known to have joined a set late, and not just changed districts.
+def _find_common(parts: Sequence[Part]) -> Corrections:
+    """Return the corrections of a set's common questions, if it has any.
 
-    The part with the common questions has exactly those among its added members.
+    A change of districts leaves those alone. So their added members are latecomers, and none of
+    their codes was only blocked.
     """
     common = [part.publication for part in parts if part.publication and not part.district]
-    return common[0].corrections.added if common else 0
+    return common[0].corrections if common else Corrections()
 
 
 def _describe_moves(
@@ -275,7 +276,7 @@ def _describe_moves(
     yield " ".join(sentences)
 
 
-def _add_up(publications: Sequence[Publication], latecomers: int) -> Publication:
+def _add_up(publications: Sequence[Publication], common: Corrections) -> Publication:
     """Return one publication with the corrections and paper of a set. A member counts once."""
 
     def total(count: Callable[[Publication], int]) -> int:
@@ -284,11 +285,12 @@ def _add_up(publications: Sequence[Publication], latecomers: int) -> Publication
     def total_paper(count: Callable[[PaperCount], int]) -> int:
         return total(lambda part: count(part.paper) if part.paper else 0)
 
+    rekeyed = total(lambda part: part.corrections.rekeyed)
     knows_marks = all(part.corrections.disputed_marks is not None for part in publications)
     corrections = Corrections(
-        added=latecomers,
-        rekeyed=total(lambda part: part.corrections.rekeyed),
-        may_be_blocked=True,
+        added=common.added,
+        rekeyed=rekeyed,
+        may_be_blocked=rekeyed > common.rekeyed,
         disputed=Headcount(
             total(lambda part: part.corrections.disputed.voters),
             total(lambda part: part.corrections.disputed.weight),

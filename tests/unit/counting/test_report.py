@@ -154,11 +154,25 @@ def test_set_has_a_line_for_each_fact_and_counts_a_member_once():
     )
     assert shown.conduct.lines[1:] == [
         "2 members were added after the announcement.",
-        "Unused codes that were replaced, or blocked because their member changed groups: 1.",
+        "1 code was replaced before it had been used to vote.",
         "An officer ended the voting early. It was to run until 2031-02-27 23:06 UTC.",
         "South: Notice on the ballot since 2031-02-24 11:46 UTC: “Typo”",
     ]
     assert len(shown.remarks) == 2
+
+
+def test_code_of_a_member_who_moved_before_voting_is_not_called_replaced():
+    shown = report_of_set(
+        [
+            part("common questions", ("North", "South")),
+            part("North", ("North",), rekeyed=1),
+            part("South", ("South",), added=1),
+        ]
+    )
+    assert shown.conduct.lines[1:] == [
+        "Members who joined a district after the announcement: 1.",
+        "Unused codes that were replaced, or blocked because their member changed groups: 1.",
+    ]
 
 
 def test_members_moved_after_voting_are_not_called_added():
