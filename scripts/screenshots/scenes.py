@@ -157,7 +157,7 @@ def secret_ballot(club: Club) -> None:
     save(page, "desk-secret-count", ".card.next")
     desk.press("form[action='/secret/open'] button")
     page.wait_for_selector(".result")
-    save(page, "desk-result", HEADER, ".result", _card("exports"))
+    save(page, "desk-result", HEADER, ".card.result", _card("exports"))
     page.click("summary:has-text('Confirm the result')")
     _confirm(desk, "/election/confirm")
 

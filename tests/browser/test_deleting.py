@@ -50,7 +50,7 @@ def test_the_receipt_and_the_list_of_a_plain_election_say_deleted(club):
     council.close(name)
     council.results(name)
     delete(desk, name)
-    expect(desk.page.locator(".result")).to_contain_text("Ann Archer")
+    expect(desk.page.locator(".card.result")).to_contain_text("Ann Archer")
     assert voter.press(review, "Cast my ballot").title == DELETED
     assert voter.get(f"{council.site_urls[0]}/receipt").title == DELETED
     listed = voter.get(f"{council.site_urls[0]}/elections")

@@ -96,9 +96,7 @@ def unfold(desk, title):
 
 def end_voting(desk, title):
     page = desk.open(f"/election?name={title}")
-    page.click("summary:has-text('End voting now')")
-    page.check("form[action='/election/close'] [name=sure]")
-    desk.press("form[action='/election/close'] button")
+    desk.end_voting()
     expect(page.locator("#next-step")).to_have_text("Count the votes", timeout=NODES_MS)
 
 
@@ -111,7 +109,7 @@ def test_the_practice_rehearses_a_secret_ballot_and_leaves_nothing(chromium, cou
     end_voting(desk, title)
     page.fill("#passphrase", words)
     desk.press("form[action='/secret/open'] button")
-    expect(page.locator(".result")).to_contain_text("The lake")
+    expect(page.locator(".card.result")).to_contain_text("The lake")
     desk.open("/practice")
     desk.press("form[action='/practice/end'] button")
     assert title not in page.inner_text("main")

@@ -128,9 +128,7 @@ def sign_page_and_close(chromium, officer, site):
         check_page(status=0)
         desk.open("/election?name=Board")
         expect(main).not_to_contain_text("The voting page has changed")
-        desk.page.click("summary:has-text('End voting now')")
-        desk.page.check("form[action='/election/close'] [name=sure]")
-        desk.press("form[action='/election/close'] button")
+        desk.end_voting()
         desk.context.close()
 
 

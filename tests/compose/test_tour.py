@@ -274,7 +274,7 @@ def test_from_the_link_to_the_result_while_web_servers_and_the_leader_die(
     desk.press("form[action='/election/close'] button")
     expect(page.locator("#next-step")).to_have_text("Count the votes", timeout=NODES_MS)
     desk.press("form[action='/secret/open'] button")
-    expect(page.locator(".result")).to_contain_text("Ann")
+    expect(page.locator(".card.result")).to_contain_text("Ann")
     desk.context.close()
     result = ask(project, lambda client: client.get_results(TITLE))
     assert [each.count for each in result.counts] == [3, 0]

@@ -1,8 +1,10 @@
 """Messages and exceptions for the outcomes in the gRPC API."""
 
+from quorate_cli.output.times import format_time
 from quorate_cli.streams import INTERRUPTED
 from quorate_client import GetResultsOutcome, Interrupted, QuorateError, Results, Unknown
 from quorate_client.models import Outcome
+from quorate_client.validation import from_microseconds
 from quorate_proto.clock_advice import CLUSTER_CLOCK_AHEAD
 
 
@@ -222,3 +224,17 @@ def require_available(results: Results) -> None:
         raise Rejected("NOT_PUBLISHED", f"{results.waits_for}; see `quorate election restored`")
     reason = results.annulled_because or results.waits_for
     require_outcome(results.outcome, GetResultsOutcome.AVAILABLE, reason=reason)
+
+
+def annulled_count_lines(results: Results) -> list[str]:
+    """Return who annulled an election after its count, and the outcome; usually nothing."""
+    if results.annulment is None or not results.annulment.counted:
+        return []
+    # These are slow to load, and seldom needed.
+    from quorate_counting.publishing.sentences import untranslated  # noqa: PLC0415
+    from quorate_office.results.annulments import read_annulment  # noqa: PLC0415
+
+    def format_us(microseconds: int) -> str:
+        return format_time(from_microseconds(microseconds))
+
+    return read_annulment("", results).describe_count(untranslated, format_us, name=str)

@@ -1,31 +1,12 @@
 """A count's figures in one line, for lists of votes and for the minutes."""
 
-from collections.abc import Callable, Iterator
-
 from quorate_counting.publishing.charts import totals_chart
-from quorate_counting.publishing.sentences import CountWording
+from quorate_counting.publishing.sentences import CountWording, describe_each_measure
 
 
 def describe_figures(words: CountWording) -> str:
     """Return each choice's total, and the blank and void votes: "Ann 5, Ben 3, 1 blank."."""
     return " ".join(describe_each_measure(words, _describe_totals))
-
-
-def describe_each_measure(
-    words: CountWording, describe: Callable[[CountWording], str]
-) -> Iterator[str]:
-    """Yield what `describe` says of the count, and of the count by heads if a motion has both.
-
-    For a weighted question, each sentence begins with its measure, such as "By weight:".
-    """
-    gettext = words.gettext
-    sentence = describe(words)
-    if words.weighted:
-        label = gettext("By shares: {}") if words.weight_unit else gettext("By weight: {}")
-        sentence = label.format(sentence)
-    yield sentence
-    if by_heads := words.by_heads():
-        yield gettext("By heads: {}").format(describe(by_heads))
 
 
 def _describe_totals(words: CountWording) -> str:

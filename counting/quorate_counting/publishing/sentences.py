@@ -561,3 +561,20 @@ class CountWording:
     def factor(self, keep: int) -> str:
         """Format a keep factor of Meek's rules; see `methods/meek.py`."""
         return decimal(keep, len(str(self.result.unit)) - 1, self.gettext)
+
+
+def describe_each_measure(
+    words: CountWording, describe: Callable[[CountWording], str]
+) -> Iterator[str]:
+    """Yield what `describe` says of the count, and of the count by heads if a motion has both.
+
+    For a weighted question, each sentence begins with its measure, such as "By weight:".
+    """
+    gettext = words.gettext
+    sentence = describe(words)
+    if words.weighted:
+        label = gettext("By shares: {}") if words.weight_unit else gettext("By weight: {}")
+        sentence = label.format(sentence)
+    yield sentence
+    if by_heads := words.by_heads():
+        yield gettext("By heads: {}").format(describe(by_heads))

@@ -18,9 +18,14 @@ from typing import NamedTuple
 
 from quorate_counting.answer_words import misplaced
 from quorate_counting.decision import missed_majorities
-from quorate_counting.publishing.figures import describe_each_measure
 from quorate_counting.publishing.rule_wording import describe_majority_share, share
-from quorate_counting.publishing.sentences import CountWording, Translate, capitalized, counts_label
+from quorate_counting.publishing.sentences import (
+    CountWording,
+    Translate,
+    capitalized,
+    counts_label,
+    describe_each_measure,
+)
 from quorate_counting.publishing.write_in_wording import describe_write_ins, warn_of_review
 from quorate_counting.questions import NO, YES, Question
 from quorate_counting.result import Attendance, Result

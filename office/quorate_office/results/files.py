@@ -2,17 +2,20 @@
 
 import json
 from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 from quorate_counting.publishing.data_export import write_csv, write_json
-from quorate_counting.publishing.parts import PartResult
 from quorate_counting.publishing.publication import Publication
 from quorate_office.votes.vote import Vote
+
+if TYPE_CHECKING:  # the commands for JSON and CSV need not load the wording of pages
+    from quorate_counting.publishing.parts import PartResult
 
 MEDIA_TYPES = {"csv": "text/csv", "html": "text/html", "json": "application/json"}
 """The kinds of file, by their suffix."""
 
 
-def write_result(results: Sequence[PartResult], suffix: str, vote: Vote | None) -> bytes:
+def write_result(results: "Sequence[PartResult]", suffix: str, vote: Vote | None) -> bytes:
     """Return the file with the results of a vote's parts. One election needs no `vote`."""
     publications = [result for result in results if isinstance(result, Publication)]
     if suffix == "csv":

@@ -83,6 +83,14 @@ class Window:
         self.page.fill("#code", voter.code)
         self.press("form[action='/login'] button")
 
+    def end_voting(self) -> None:
+        """End the voting of the election on the desk's page, even if members are not invited."""
+        self.page.click("summary:has-text('End voting now')")
+        self.page.check("form[action='/election/close'] [name=sure]")
+        self.press("form[action='/election/close'] button")
+        if self.page.get_by_role("button", name="End voting anyway").count():
+            self.press("button:has-text('End voting anyway')")
+
     def press(self, button: str) -> None:
         """Press a button that leads to another page, and wait for that."""
         self.page.locator(button).first.wait_for()  # its own page may still be on the way

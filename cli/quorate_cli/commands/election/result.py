@@ -16,13 +16,11 @@ from quorate_cli.options.common import (
 )
 from quorate_cli.options.prompts import ReaderOption, VoterKeyOption, read_as_voter
 from quorate_cli.output import console
-from quorate_cli.output.annulments import annulled_count_lines
-from quorate_cli.output.outcomes import Deleted, rejected, require_available
+from quorate_cli.output.outcomes import Deleted, annulled_count_lines, rejected, require_available
 from quorate_client import Client
 from quorate_client.files.output import BALLOTS, RESULT, check_output, write_output
 from quorate_counting.display import visible
 from quorate_counting.publishing.data_export import write_json
-from quorate_counting.publishing.parts import PartResult
 from quorate_counting.publishing.publication import Publication
 from quorate_office.refusal import describe_awaited_paper
 from quorate_office.results.fetching import fetch_publication
@@ -109,7 +107,7 @@ def result(  # noqa: PLR0913 - as many ways to write it
         elif form is Format.TABLE:
             content = _tables(client, vote, publications)
         else:
-            content = write_result(_with_annulled(client, vote, publications), form, vote)
+            content = _file(client, vote, publications, form)
     if to is None:
         console.print_bytes(content)
     else:
@@ -132,15 +130,16 @@ def _publication(client: Client, part: Election, form: Format, *, wait: bool) ->
     return publication
 
 
-def _with_annulled(
-    client: Client, vote: Vote, publications: Sequence[Publication]
-) -> list[PartResult]:
-    """Return a vote's results with its annulled parts, in their order."""
-    from quorate_office.results.parts import list_parts  # noqa: PLC0415 - only files need it
+def _file(client: Client, vote: Vote, publications: Sequence[Publication], form: Format) -> bytes:
+    """Return the result as a file. A page has the annulled parts in their places."""
+    if form is not Format.HTML:
+        return write_result(publications, form, vote)
+    from quorate_office.results.parts import list_parts  # noqa: PLC0415 - only a page needs it
 
     by_name = {publication.name: publication for publication in publications}
     listed = list_parts(client, vote)
-    return [by_name[part] if isinstance(part, str) else part for part in listed]
+    results = [by_name[part] if isinstance(part, str) else part for part in listed]
+    return write_result(results, form, vote)
 
 
 def _tables(client: Client, vote: Vote, publications: Sequence[Publication]) -> bytes:

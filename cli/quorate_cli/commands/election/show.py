@@ -22,10 +22,10 @@ from quorate_cli.options.prompts import (
     read_as_voter,
 )
 from quorate_cli.output import console, election_sets, elections
-from quorate_cli.output.annulments import annulled_count_lines
 from quorate_cli.output.elections import (
     ballot_lines,
 )
+from quorate_cli.output.outcomes import annulled_count_lines
 from quorate_cli.output.times import time_columns
 from quorate_client import Client, ElectionDetails
 from quorate_office.votes.lookup import interrupted_sets, look_up, read_details
