@@ -170,7 +170,7 @@ def test_members_only_meeting_survives_mistakes_with_codes_and_stays_private(  #
     club.run(f"audit boat.qrecord --fingerprint {fingerprint}")
 
     with ada.context.expect_page() as new_tab:
-        ada.get_by_role("link", name="Sell the boat?").click()
+        ada.get_by_role("link", name="Sell the boat?", exact=True).click()
     expect(new_tab.value.locator("h1")).to_have_text("Sell the boat?")
     desk.open("/meeting/settings?name=agm")
     assert "Everybody can see" in desk.press("Make the meeting public", {"sure": "yes"})
