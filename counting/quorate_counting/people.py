@@ -10,6 +10,7 @@ That decides only the words of a result, "elected" or "chosen", and never a coun
 """
 
 import re
+from collections.abc import Iterable
 from dataclasses import replace
 
 from quorate_counting.answer_words import sure_meaning
@@ -17,18 +18,63 @@ from quorate_counting.questions import AWAITED_CANDIDATES, Question
 from quorate_counting.result import Result
 from quorate_counting.vocabulary import Words
 
-_REMARK = re.compile(r"[,(:]| [-\u2013] ")
+REMARK = re.compile(r"[,(:]| [-\u2013] ")
 """The start of a remark after a name, as in "Ann Lee (treasurer)"."""
 _NUMBER_BEFORE_NAME = re.compile(r"^\d+[.)] (?=\D+ \D+$)")
 """The number in "1. Ann Lee", but not that in "14. März"."""
 _ASKS_WHO = Words(r"(?:^|[.:?] )¿?<questions.who>\b")
 """A sentence that begins with a word such as "Who", from `questions.who` in `vocabulary/`."""
+_ASKS_WHERE_OR_WHEN = Words(
+    r"(?:^|[.:?] )¿?<questions.where_or_when>\b"
+    r"|\b<questions.place_or_time>(?:\W*$| \d| \w{2,3} )"
+)
+"""As in "Where?", "Summer venue" and "Venue for the party", but not "Venue manager"."""
+_NOBODY = Words("<answers.nobody>.*|<marks.blank>")
 
 
 def elects_people(question: Question) -> bool:
     """Return whether the winners are called "elected". If not, they are "chosen"."""
     if question.elects_people is not None:
         return question.elects_people
+    return suggests_people(question)
+
+
+def people_in(question: Question) -> list[str]:
+    """Return the choices that are people, and not lists, options, places or answers.
+
+    In doubt this says no, where `elects_people` says yes: "Town Hall" looks like a name.
+    """
+    if not is_about_people(question):
+        return []
+    return _without_answers(question.choices[choice] for choice in question.candidates)
+
+
+def winners_of(question: Question, result: Result) -> list[str]:
+    """Return the people whom a counted question has elected, also those who were written in."""
+    if result.decision in {"no-quorum", "undecided"}:
+        return []
+    if not is_about_people(listed_question(question, result)):
+        return []
+    return _without_answers(question.choices[choice] for choice in result.elected)
+
+
+def _without_answers(names: Iterable[str]) -> list[str]:
+    return [
+        name
+        for name in names
+        if not (sure_meaning(name) or name in _NOBODY or name == AWAITED_CANDIDATES)
+    ]
+
+
+def is_about_people(question: Question) -> bool:
+    """Return whether a question fills seats with single people. See `people_in`."""
+    method = question.counting_method
+    if method.is_motion or method.lists or question.default_option:
+        return False
+    if question.elects_people is not None:
+        return question.elects_people
+    if _ASKS_WHERE_OR_WHEN.search(question.text) and not _ASKS_WHO.search(question.text):
+        return False
     return suggests_people(question)
 
 
@@ -88,7 +134,7 @@ def _looks_like_thing(name: str) -> bool:
     A person's name rarely begins with a digit, or begins with a capital and ends with a word in
     lower case. A remark after a comma, a bracket or a dash does not count.
     """
-    without_remark = _REMARK.split(_NUMBER_BEFORE_NAME.sub("", name))[0]
+    without_remark = REMARK.split(_NUMBER_BEFORE_NAME.sub("", name))[0]
     words = without_remark.split()
     if not words or sure_meaning(name):
         return True
