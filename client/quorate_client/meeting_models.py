@@ -161,7 +161,7 @@ class MeetingVote:
     """A vote of a meeting.
 
     Attributes:
-        name: the name of its election, for `cast_vote`, `close_election` and `get_results`.
+        name: its name on the agenda. It is also its `election`, unless that is held in advance.
         presence: the attendance that was fixed when the vote opened.
         ballots: how many ballots were cast so far.
         sealed: the election hash of a secret vote, once it is announced.
@@ -189,6 +189,16 @@ class MeetingVote:
     held: bool = False
 
     @property
+    def election(self) -> str:
+        """The name of its election, for `cast_vote`, `close_election` and `get_results`."""
+        return self.draft.election or self.name
+
+    @property
+    def has_own_election(self) -> bool:
+        """Whether it has opened in advance. It then has that election's state, and no presence."""
+        return self.draft.in_advance and self.state != VoteState.PREPARED
+
+    @property
     def paper_deadline_us(self) -> int:
         """The time until which it waits for its paper ballots; 0 unless it `awaits_paper`."""
         if not self.awaits_paper:
@@ -212,8 +222,8 @@ class Meeting:
         members_only: whether its terms restrict it to members, and no officer has made it public.
         shown: the unopened vote that the chair shows to the members.
         on_paper: the members and cards that are marked for paper in `current`.
-        without_vote: the items that have no questions, as pairs of the position in `agenda`, from
-            1, and the item.
+        without_vote: the items on which the meeting itself takes no vote, as pairs of the position
+            in `agenda`, from 1, and the item. They have no questions, or have opened in advance.
     """
 
     name: str
@@ -240,6 +250,11 @@ class Meeting:
         for position, item in self.without_vote:
             items.insert(position - 1, item)
         return items
+
+    @property
+    def advance_votes(self) -> list[MeetingVote]:
+        """The items whose voting opens with the notice, whether it has opened or not."""
+        return [item for item in self.agenda if item.draft.in_advance]
 
     @property
     def quorum(self) -> QuorumCheck | None:

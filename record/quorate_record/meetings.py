@@ -243,6 +243,9 @@ class VoteDraft(_Document):
         count_every_ballot: if it is secret and weighted, ballots of a rare weight are opened too.
         roll_call: the minutes say who gave which answer. It is never secret.
         withhold_rare_weights: they stay sealed even if the chair holds the key (data format 10).
+        in_advance: voting opens with the meeting's notice, in an election of its own. The meeting
+            never holds this vote itself (data format 10).
+        election: the name of that election, which the notice sets before it announces it.
     """
 
     title: str
@@ -255,6 +258,8 @@ class VoteDraft(_Document):
     count_every_ballot: bool = False
     roll_call: bool = False
     withhold_rare_weights: bool = False
+    in_advance: bool = False
+    election: str = ""
 
     @property
     def rare_weights_choice(self) -> bool | None:
@@ -268,6 +273,11 @@ class VoteDraft(_Document):
         """Whether it has a field that data format 5 lacks."""
         has_heads_majority = any(question.heads_majority for question in self.questions)
         return self.count_every_ballot or self.roll_call or has_heads_majority
+
+    @property
+    def needs_format_10(self) -> bool:
+        """Whether it has a field that data format 9 lacks."""
+        return self.withhold_rare_weights or self.in_advance
 
     def definition(self, terms: MeetingTerms, ends_us: int) -> Definition:
         """Return the definition of its election, with the meeting's groups and quorum."""
@@ -302,7 +312,9 @@ class VoteDraft(_Document):
         optional = {
             "count_every_ballot": self.count_every_ballot,
             "description": self.description,
+            "election": self.election,
             "excluded": sorted(set(self.excluded)),
+            "in_advance": self.in_advance,
             "publish_by_hand": self.publish_by_hand,
             "questions": [question.as_json() for question in self.questions],
             "roll_call": self.roll_call,
@@ -331,6 +343,8 @@ class VoteDraft(_Document):
             raise fields.error("roll_call", "a vote cannot be both secret and a roll call")
         if fields.has("withhold_rare_weights") and fields.has("count_every_ballot"):
             raise fields.error("withhold_rare_weights", "contradicts count_every_ballot")
+        if fields.has("election") and not fields.has("in_advance"):
+            raise fields.error("election", "needs in_advance")
         excluded = fields.array("excluded", 1, MAX_EXCLUDED) if fields.has("excluded") else []
         return cls(
             title=title,
@@ -343,6 +357,8 @@ class VoteDraft(_Document):
             count_every_ballot=_read_flag(fields, "count_every_ballot"),
             roll_call=_read_flag(fields, "roll_call"),
             withhold_rare_weights=_read_flag(fields, "withhold_rare_weights"),
+            in_advance=_read_flag(fields, "in_advance"),
+            election=fields.text("election", MAX_NAME_BYTES) if fields.has("election") else "",
         )
 
 

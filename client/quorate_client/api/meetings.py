@@ -285,7 +285,7 @@ class MeetingsApi(RollApi, AdminApi):
         stored_meeting = await self._find_meeting(meeting, act_id)
         if stored_meeting is None:
             return VoteResult(ActionOutcome.MEETING_NOT_FOUND)
-        if draft.withhold_rare_weights:
+        if draft.needs_format_10:
             await self._check_format_10()
 
         # The record of a sealed election needs its texts in NFC.
@@ -624,7 +624,10 @@ def _show_of_hands_fields(
 
 def _parse_meeting(name: str, response: pb.GetMeetingResponse) -> Meeting:
     votes = tuple(_parse_vote(vote) for vote in response.votes)
-    items_by_position = sorted(response.without_vote.items())
+    without_vote = tuple(
+        (position, _parse_vote(item)) for position, item in sorted(response.without_vote.items())
+    )
+    items = [*votes, *(item for _, item in without_vote)]
     return Meeting(
         name=name,
         terms=_read_terms(response.terms),
@@ -639,9 +642,9 @@ def _parse_meeting(name: str, response: pb.GetMeetingResponse) -> Meeting:
         proxies=tuple(Proxy(proxy.member, proxy.holder, proxy.card) for proxy in response.proxies),
         entitled=_read_entitled(response.entitled) if response.entitled else None,
         members_only=response.members_only,
-        shown=next((vote for vote in votes if vote.name == response.shown), None),
+        shown=next((item for item in items if item.name == response.shown), None),
         on_paper=frozenset(response.on_paper),
-        without_vote=tuple((position, _parse_vote(item)) for position, item in items_by_position),
+        without_vote=without_vote,
     )
 
 
