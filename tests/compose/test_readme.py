@@ -47,8 +47,9 @@ def project(variables, tmp_path):
 
 
 def readme_commands():
-    block = (ROOT / "README.md").read_text().split("## Run it in containers")[1].split("```")[1]
-    return [shlex.split(line, comments=True)[2:] for line in block.strip().splitlines()]
+    block = (ROOT / "README.md").read_text().split("## Run the cluster")[1].split("```")[1]
+    lines = [line for line in block.splitlines() if line.startswith("docker compose ")]
+    return [shlex.split(line, comments=True)[2:] for line in lines]
 
 
 def test_up_succeeds_and_ballots_through_each_node_outlive_the_leader_and_the_majority(project):
