@@ -99,6 +99,16 @@ def words_of(page):
     return " ".join(re.sub("<[^>]*>", " ", page.partition("<body>")[2]).split())
 
 
+def check_sheet_for_auditors(run, first):
+    assert main(["meeting", "minutes", "agm", "--for-auditors", "--output", "minutes.html"]) == 6
+    run("meeting minutes agm --for-auditors --output auditors.html")
+    sheet = words_of(Path("auditors.html").read_text())
+    assert "Present in person 17 Represented by proxy 3 Excluded Member 02" in sheet
+    assert f"Result hash {first['result']['digest']}" in sheet
+    in_german = run("meeting minutes agm --for-auditors --language de")
+    assert "Persönlich anwesend 17" in words_of(in_german)
+
+
 def test_a_meeting_with_proxies_and_a_late_arrival_ends_in_its_minutes(run):
     run.create("agm", present=17)
     run("meeting proxy agm 'Member 21' --to 'Member 01'")
@@ -156,16 +166,17 @@ def test_a_meeting_with_proxies_and_a_late_arrival_ends_in_its_minutes(run):
         "Members 40 Attended in person 18 Only by proxy 2",
         "1. Approve the accounts? Adopted",
         "Yes 2 (",
-        "Present in person 17 Represented by proxy 3 Excluded Member 02 Entitled to vote 19",
-        f"Result hash {first['result']['digest']}",
+        "Excluded Member 02 Entitled to vote 19",
         "at least two thirds of the votes present or represented",
         "Annulled An election officer gave this reason: Too &lt;few&gt;",
         "3. Never asked? Not put to the vote",
     ):
         assert text in words_of(page)
+    assert "hash" not in words_of(page)
     assert re.search(r"Member 22 Member 01 \S+ to \S+ Member 24 Member 03 from", words_of(page))
     assert "not final" not in page
-    assert "Persönlich anwesend 17" in words_of(run("meeting minutes agm --language de"))
+    assert "Versammlungsprotokoll" in words_of(run("meeting minutes agm --language de"))
+    check_sheet_for_auditors(run, first)
 
 
 def test_a_lasting_code_is_told_from_an_absence(run):

@@ -60,6 +60,9 @@ MINUTES = FileKind(
     "a meeting's minutes",
     (_PAGE + rb'.*?<article class="certificate minutes">', rb'\{\n  "meeting": .*\n  "officers": '),
 )
+AUDITORS_SHEET = FileKind(
+    "a meeting's sheet for auditors", (_PAGE + rb'.*?<article class="certificate minutes sheet">',)
+)
 BACKUP = FileKind("a backup", (rb"age-encryption\.org/v1\n", rb"QUORBACK"))
 RECORD = FileKind("an election's record", (_ARCHIVE + rb'[^\0]*"name":"definition\.json"',))
 PART_LIST = FileKind("a list of fingerprints", (rb"([\w-]{43}\n){2,}\Z",))

@@ -1,19 +1,19 @@
 """Renders a meeting's minutes as one page that loads nothing, to print and sign.
 
 The outcomes come first, then the agenda with its figures, how the vote was run, and the signatures.
-The lists and the hashes are an annex.
+The lists of attendance and proxies are an annex. The hashes are on a separate sheet for auditors.
 """
 
 from collections.abc import Sequence
 from datetime import tzinfo
+from enum import Enum, auto
 from functools import cache
-from importlib import resources
 from typing import NamedTuple
 
 import jinja2
 
 from quorate_client.validation import from_microseconds
-from quorate_counting.publishing.export import page_environment
+from quorate_counting.publishing.export import TEMPLATES, page_environment
 from quorate_counting.publishing.parts import Phrasing
 from quorate_counting.publishing.report import Report
 from quorate_counting.publishing.rule_wording import describe_quorum
@@ -44,6 +44,15 @@ from quorate_office.meetings.minutes_votes import (
 )
 from quorate_office.meetings.weighting import describe_weighting, names_weights
 from quorate_office.votes.agenda_numbers import amended_number, vote_numbers
+
+
+class Document(Enum):
+    """What `write_minutes` writes."""
+
+    MINUTES = auto()
+    FOR_MEMBERS = auto()
+    """The minutes without their annex, which has each member's number, weight and times."""
+    FOR_AUDITORS = auto()
 
 
 class _AgendaItem(NamedTuple):
@@ -89,7 +98,7 @@ class _Words:
         return format_weight(amount, unit, self.gettext) if unit else self.number(amount)
 
     def reasons(self, section: Section, result: Result) -> list[str]:
-        """Return what stands beside a vote's figures. The annex has those of a met quorum."""
+        """Return what stands beside a vote's figures. Auditors get those of a met quorum."""
         paragraphs = [*section.caveats, *section.details]
         if not result.quorum or not result.quorum.met:
             return paragraphs
@@ -154,6 +163,7 @@ class _Words:
 def write_minutes(  # noqa: PLR0913 - how to write them
     minutes: Minutes,
     *,
+    document: Document = Document.MINUTES,
     organisation: str = "",
     language: str = SOURCE_LANGUAGE,
     zone: tzinfo | None = None,
@@ -164,6 +174,7 @@ def write_minutes(  # noqa: PLR0913 - how to write them
 
     Args:
         minutes: from `read_minutes`, in the same language.
+        document: the minutes, or their sheet for auditors.
         organisation: the body that met. Without it, the minutes have a line to fill in.
         language: one of `quorate_office.i18n.LANGUAGES`.
         zone: the time zone of the times. None is this machine's.
@@ -191,33 +202,39 @@ def write_minutes(  # noqa: PLR0913 - how to write them
         quorum = describe_quorum(terms.quorum, gettext=gettext, weight_unit=terms.weight_unit)
 
     report = _report(minutes, words, language)
-    page = _template().render(
-        _=gettext,
-        agenda=_agenda(minutes, report),
-        attended=[attendee for attendee in came if not is_guest(attendee.member)],
-        counted_by={
-            vote.name: describe_weighting(meeting, vote, gettext) for vote in meeting.votes
-        },
-        first_presence=first_vote.presence if first_vote else None,
-        fingerprint=LetterElection.of_meeting(meeting.name, terms).e,
-        guests=[attendee for attendee in came if is_guest(attendee.member)],
-        has_numbers=any(attendee.member.member_number for attendee in listed),
-        has_weights=has_weights,
-        is_guest=is_guest,
-        language=language,
-        links=links,
-        meeting=meeting,
-        members=members,
-        names=distinct_names(minutes.attendance),
-        notes=minutes.notes,
-        officers=minutes.officers,
-        only_represented=only_represented(minutes.attendance),
-        organisation=organisation.strip(),
-        quorum=quorum,
-        report=report,
-        represented=[attendee for attendee in listed if attendee.proxies],
-        vote_field=vote_field,
-        words=words,
+    template = "minutes_auditors.html" if document is Document.FOR_AUDITORS else "minutes.html"
+    page = (
+        _environment()
+        .get_template(template)
+        .render(
+            _=gettext,
+            agenda=_agenda(minutes, report),
+            attended=[attendee for attendee in came if not is_guest(attendee.member)],
+            counted_by={
+                vote.name: describe_weighting(meeting, vote, gettext) for vote in meeting.votes
+            },
+            first_presence=first_vote.presence if first_vote else None,
+            fingerprint=LetterElection.of_meeting(meeting.name, terms).e,
+            guests=[attendee for attendee in came if is_guest(attendee.member)],
+            has_numbers=any(attendee.member.member_number for attendee in listed),
+            has_weights=has_weights,
+            is_guest=is_guest,
+            language=language,
+            links=links,
+            meeting=meeting,
+            members=members,
+            names=distinct_names(minutes.attendance),
+            notes=minutes.notes,
+            officers=minutes.officers,
+            only_represented=only_represented(minutes.attendance),
+            organisation=organisation.strip(),
+            quorum=quorum,
+            report=report,
+            represented=[attendee for attendee in listed if attendee.proxies],
+            vote_field=vote_field,
+            with_annex=document is Document.MINUTES,
+            words=words,
+        )
     )
     return page.encode()
 
@@ -254,6 +271,6 @@ def _agenda(minutes: Minutes, report: Report) -> list[_AgendaItem]:
 
 
 @cache
-def _template() -> jinja2.Template:
-    source = resources.files(__package__ or "").joinpath("minutes.html").read_text("utf-8")
-    return page_environment().from_string(source)
+def _environment() -> jinja2.Environment:
+    own_templates = jinja2.PackageLoader("quorate_office", "meetings")
+    return page_environment().overlay(loader=jinja2.ChoiceLoader([own_templates, TEMPLATES]))

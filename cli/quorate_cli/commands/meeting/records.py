@@ -20,7 +20,7 @@ from quorate_cli.options.meeting import (
 from quorate_cli.output import console
 from quorate_cli.output.meetings import agenda_json, attendees_json, meeting_json, vote_json
 from quorate_client import Client, QuorateError
-from quorate_client.files.output import MINUTES, write_output
+from quorate_client.files.output import AUDITORS_SHEET, MINUTES, write_output
 from quorate_counting.answers import Answer
 from quorate_counting.publishing.export import write_json
 from quorate_office.meetings import minutes_notes as notes
@@ -29,7 +29,7 @@ from quorate_office.meetings.attendance import Attendee
 from quorate_office.meetings.audit import audit_meeting
 from quorate_office.meetings.members import is_guest
 from quorate_office.meetings.minutes import Minutes, NamedBallot, VoteRecord, read_minutes
-from quorate_office.meetings.minutes_page import write_minutes
+from quorate_office.meetings.minutes_page import Document, write_minutes
 from quorate_office.meetings.votes import is_unopened
 from quorate_office.organisation.settings import Organisation
 
@@ -44,6 +44,9 @@ def minutes(  # noqa: PLR0913 - one argument per option
     name: MeetingArgument,
     *,
     to: Annotated[Path | None, file_option("--output", "Write the minutes to this file.")] = None,
+    for_auditors: Annotated[
+        bool, typer.Option("--for-auditors", help="Write the sheet with the rules and hashes.")
+    ] = False,
     language: Annotated[
         Language | None, typer.Option("--language", help="Language of the minutes.")
     ] = None,
@@ -71,9 +74,9 @@ def minutes(  # noqa: PLR0913 - one argument per option
 ) -> None:
     """Write the minutes, to print and sign.
 
-    For the registrar. They have the attendance, the proxies, and each vote's wording, rule,
-    numbers, outcome and hashes. Open the file in a browser to print it. The organisation's name,
-    and the default language and time zone, come from `quorate organisation set`.
+    For the registrar. They have the attendance, the proxies, and each vote's wording, numbers and
+    outcome. Open the file in a browser to print it. The organisation's name, and the default
+    language and time zone, come from `quorate organisation set`.
 
     Names and notes are kept in your folder for the next time, and for the desk. An empty text
     removes one.
@@ -104,6 +107,7 @@ def minutes(  # noqa: PLR0913 - one argument per option
         time_zone = ZoneInfo(zone) if zone else organisation.zone
         page = write_minutes(
             content,
+            document=Document.FOR_AUDITORS if for_auditors else Document.MINUTES,
             organisation=organisation.name,
             language=tag,
             zone=time_zone,
@@ -112,9 +116,9 @@ def minutes(  # noqa: PLR0913 - one argument per option
     if to is None:
         console.print_bytes(page)
         return
-    write_output(to, page, MINUTES)
+    write_output(to, page, AUDITORS_SHEET if for_auditors and not settings.json else MINUTES)
     console.print_note(f"written: {to}")
-    if not settings.json and notes.CHAIR not in content.notes:
+    if not (settings.json or for_auditors) and notes.CHAIR not in content.notes:
         console.print_note(_names_hint(content))
 
 

@@ -12,7 +12,7 @@ from starlette.routing import Route
 from quorate_client import Client, LocalError, Meeting
 from quorate_office.meetings import minutes_notes
 from quorate_office.meetings.minutes import Minutes, read_minutes, read_saved_notes
-from quorate_office.meetings.minutes_page import write_minutes
+from quorate_office.meetings.minutes_page import Document, write_minutes
 from quorate_office.votes.agenda_numbers import vote_numbers
 from quorate_web.desk.documents import document_response
 from quorate_web.desk.fields import FieldError, FormError
@@ -49,9 +49,9 @@ class NotesPage(MeetingFormPage):
 
 @desk_page
 async def minutes(ctx: DeskContext) -> Response:
-    """Show the minutes so far, as a document to print or to save."""
+    """Show the minutes so far, or with `auditors` that sheet, as a document to print or save."""
     name = meeting_name(ctx)
-    gettext = ctx.gettext
+    is_for_auditors = bool(ctx.query("auditors"))
     language = ctx.document_language
 
     def read(client: Client) -> Minutes:
@@ -66,27 +66,41 @@ async def minutes(ctx: DeskContext) -> Response:
 
     content = await ctx.desk.run(read)
     is_download = bool(ctx.query("download"))
-    links = list[tuple[str, str]]()
-    if not is_download:
-        query = urlencode({"name": name})
-        if not content.meeting.is_attendance_deleted:
-            links.append(
-                (gettext("Enter the officers' names and notes"), f"/meeting/notes?{query}")
-            )
-        chosen = f"&language={language}" if ctx.chosen_language else ""
-        links.append((gettext("Save as a file"), f"/meeting/minutes?{query}&download=yes{chosen}"))
     page = write_minutes(
         content,
+        document=Document.FOR_AUDITORS if is_for_auditors else Document.MINUTES,
         organisation=ctx.desk.organisation.name,
         language=language,
         zone=ZoneInfo(ctx.zone),
-        links=links,
+        links=() if is_download else _links(ctx, content.meeting, is_for_auditors=is_for_auditors),
         conventions=ctx.desk.organisation.conventions,
     )
     response = document_response(page)
     if is_download:
-        response.headers["Content-Disposition"] = 'attachment; filename="minutes.html"'
+        file_name = "for-auditors.html" if is_for_auditors else "minutes.html"
+        response.headers["Content-Disposition"] = f'attachment; filename="{file_name}"'
     return response
+
+
+def _links(ctx: DeskContext, meeting: Meeting, *, is_for_auditors: bool) -> list[tuple[str, str]]:
+    """Return the texts and addresses of the bar above a document."""
+    gettext = ctx.gettext
+    query = urlencode({"name": meeting.name})
+    chosen = f"&language={ctx.document_language}" if ctx.chosen_language else ""
+    minutes_url = f"/meeting/minutes?{query}{chosen}"
+    sheet_url = f"{minutes_url}&auditors=yes"
+    if is_for_auditors:
+        return [
+            (gettext("Show the minutes"), minutes_url),
+            (gettext("Save as a file"), f"{sheet_url}&download=yes"),
+        ]
+    links = [
+        (gettext("Save as a file"), f"{minutes_url}&download=yes"),
+        (gettext("Sheet for auditors"), sheet_url),
+    ]
+    if meeting.is_attendance_deleted:
+        return links
+    return [(gettext("Enter the officers' names and notes"), f"/meeting/notes?{query}"), *links]
 
 
 @desk_page
