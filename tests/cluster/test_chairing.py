@@ -294,7 +294,7 @@ def test_the_chair_shows_a_motion_and_sees_who_is_missing_and_who_voted_how(owne
     assert "Not voted yet Ada Bob Cyd Dan Eve (proxy: Ada)" in desk.press("Open the vote")
     owners.cast("Bob", NO)
     owners.cast("Ada", YES, owners.meeting.proxies[0].card)
-    assert "Not voted yet Ada Cyd Dan All votes" in owners.chair()
+    assert "Not voted yet Ada Cyd Dan Agenda" in owners.chair()
     assert "Cyd" not in owners.projector()
     assert "still missing: 3 of 5" in desk.press("Close the vote")
     assert owners.meeting.current.state == VoteState.OPEN

@@ -26,7 +26,6 @@ class ChairOverview:
         excluded_names: the names of all members whom a vote excludes, by number.
         lost_proxies: by vote and member number, a warning for each member who would have no vote
             because the holder of their proxy is excluded.
-        totals_warnings: by vote, the warning that its totals would reveal how a rare weight voted.
         takes_nominations: whether any vote is one for which members could nominate.
         has_call: whether the meeting has a call for nominations.
         nomination_warnings: by unopened vote, the warnings about its nominations.
@@ -38,7 +37,6 @@ class ChairOverview:
 
     excluded_names: Mapping[int, str]
     lost_proxies: Mapping[str, Mapping[int, Message]]
-    totals_warnings: Mapping[str, Message]
     takes_nominations: bool
     has_call: bool
     nomination_warnings: Mapping[str, Sequence[Message]]
@@ -51,14 +49,9 @@ class ChairOverview:
 
 
 def read_chair_overview(
-    client: Client,
-    folder: Path,
-    open_codes: Callable[[], CodeList],
-    meeting: Meeting,
-    *,
-    checks_totals: bool,
+    client: Client, folder: Path, open_codes: Callable[[], CodeList], meeting: Meeting
 ) -> ChairOverview:
-    """Return the overview. Without `checks_totals`, it has no `totals_warnings`.
+    """Return the overview.
 
     The page polls. So the proxies and the member list are read only if a warning needs them.
     """
@@ -82,7 +75,6 @@ def read_chair_overview(
     return ChairOverview(
         excluded_names=excluded_names,
         lost_proxies=lost_proxies,
-        totals_warnings=_read_totals_warnings(client, open_codes, meeting) if checks_totals else {},
         takes_nominations=takes_nominations,
         has_call=takes_nominations and find_call(folder, meeting.name) is not None,
         nomination_warnings={
@@ -114,15 +106,3 @@ def _describe_lost_proxies(
             lost = exclusions.lost_proxies(proxies, vote.draft.excluded)
             warnings[vote.name] = exclusions.describe(members, lost)
     return warnings
-
-
-def _read_totals_warnings(
-    client: Client, open_codes: Callable[[], CodeList], meeting: Meeting
-) -> dict[str, Message]:
-    names = [
-        vote.name for vote in meeting.votes if weighting.publishes_weights(meeting, vote.draft)
-    ]
-    if not names:
-        return {}
-    warning = weighting.totals_warning(Directory(client, open_codes()), meeting)
-    return dict.fromkeys(names, warning) if warning else {}

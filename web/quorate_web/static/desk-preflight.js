@@ -17,6 +17,8 @@ async function update(fields) {
   const page = /** @type {Document | null} */ (await loadPage(address, fields));
   const [shown, fresh] = [document, page].map((each) => each?.querySelector("#preflight ul"));
   if (shown && fresh && !fresh.isEqualNode(shown)) shown.replaceWith(fresh);
+  // A meeting's page folds the card until a check fails.
+  document.querySelector("details.checks:has(.failed:not(.check-mail-missing))")?.setAttribute("open", "");
   const next = page?.querySelector("#preflight button");
   if (next) Object.assign(button, { textContent: next.textContent, value: next.getAttribute("value") }); // it keeps the focus
   poll(next ? POLL_MS : RETRY_MS);

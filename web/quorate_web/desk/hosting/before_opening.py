@@ -22,7 +22,7 @@ from quorate_office.checks.before_opening.checks import (
     check_site,
     with_portal_needs,
 )
-from quorate_office.checks.before_opening.findings import Finding, Topic
+from quorate_office.checks.before_opening.findings import Finding, Topic, Verdict
 from quorate_office.checks.before_opening.runs import DEADLINE_S, Probe, RunCache
 from quorate_office.elections import practice
 from quorate_office.network.lan import lan_url
@@ -64,6 +64,13 @@ class Card(NamedTuple):
     is_secret: bool
     meeting: str
     """The name of the meeting that is checked, or ""."""
+
+    @property
+    def has_failure(self) -> bool:
+        """Whether a test has failed. A mail account is not needed, since letters work."""
+        findings = [row.finding for row in self.rows if row.finding]
+        failures = [finding.message for finding in findings if finding.verdict is Verdict.FAILED]
+        return any(getattr(message, "code", "") != "check-mail-missing" for message in failures)
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -138,9 +138,7 @@ async def chair(ctx: DeskContext) -> Response:
         untold = await untold_members(ctx, meeting)
 
     overview = await desk.run(
-        lambda client: read_chair_overview(
-            client, desk.folder, desk.codes, meeting, checks_totals=not ctx.is_refresh
-        )
+        lambda client: read_chair_overview(client, desk.folder, desk.codes, meeting)
     )
     page = ChairPage(
         meeting=meeting,
