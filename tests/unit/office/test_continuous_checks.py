@@ -292,6 +292,16 @@ def test_alert_settings_stay_out_of_the_file_that_earlier_releases_read(tmp_path
     assert (tmp_path / FILE_NAME).read_bytes() == before
 
 
+def test_command_refuses_to_set_and_remove_the_heartbeat_at_once(tmp_path, capsys):
+    url = tmp_path / "url"
+    url.write_text("https://other.example.org/secret\n")
+    alerts_change(None, "https://ping.example.org/secret")(tmp_path)
+    words = ["organisation", "set", "--folder", str(tmp_path)]
+    assert main([*words, "--heartbeat-from", str(url), "--no-heartbeat"]) == 2
+    assert "not both" in capsys.readouterr().err
+    assert load_alerts(tmp_path).heartbeat_host == "ping.example.org"
+
+
 @pytest.mark.long
 def test_command_saves_alert_settings_and_never_shows_the_heartbeat(tmp_path, capsys):
     (url := tmp_path / "url").write_text("https://ping.example.org/secret\n")

@@ -10,6 +10,7 @@ from quorate_client import ActionOutcome, ActionResult, LocalError, NotFound
 from quorate_common.messages import message_of
 from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
+from quorate_office.election_toml.attachments import Attachment
 from quorate_office.elections import drafting
 from quorate_office.nominating import answers, ballots, calls, filling, links, proposals
 from quorate_office.nominating.answers import Answer
@@ -301,3 +302,56 @@ def test_nominations_are_deleted_with_the_ballots(read_call):
     assert live.nominations() == []
     with pytest.raises(NotFound, match="no such call"):
         LiveCall.read(live.directory, CALL.source)
+
+
+def test_office_keeps_at_most_100_calls(read_call, monkeypatch):
+    live = read_call()
+    ballot = replace(live.ballot, takes_call=True)
+    monkeypatch.setattr(calls, "read_ballot", Mock(return_value=ballot))
+    with live.directory.store.transaction():
+        for number in range(2, 100):
+            source = Source(SourceKind.DRAFT, f"draft-{number}")
+            live.records.put_call(live.call._replace(id=str(number), source=source))
+
+    def make_call(name):
+        source = Source(SourceKind.DRAFT, name)
+        portal = "https://vote.example.org"
+        calls.make_call(live.directory, source, keys=["/q1"], deadline=DEADLINE, portal=portal)
+
+    make_call("last")
+    assert refusal_code(make_call, "further") == "nominations-too-many-calls"
+    assert len(live.records.calls()) == 100
+
+
+def test_written_name_has_at_most_100_characters(read_call):
+    live = read_call()
+    assert refusal_code(proposals.propose, live, ANN, 0, "n" * 101) == "request-too-long"
+    assert live.nominations() == []
+    proposals.propose(live, ANN, 0, "n" * 100)
+    assert len(live.nominations()) == 1
+
+
+def test_reason_for_a_refusal_has_at_most_200_characters(read_call):
+    live = read_call()
+    nomination = proposals.propose(live, ANN, 0, None)
+    assert refusal_code(answers.refuse, live, nomination.id, "r" * 201) == "request-too-long"
+    answers.refuse(live, nomination.id, "r" * 200)
+    assert live.nomination(nomination.id).reason == "r" * 200
+
+
+def test_photo_beyond_the_room_of_a_call_is_refused_with_its_statement(read_call, monkeypatch):
+    monkeypatch.setattr(answers, "MAX_CALL_PHOTO_BYTES", 10)
+    monkeypatch.setattr(answers, "prepare_photo", lambda upload: Attachment(upload.hex(), upload))
+    live = read_call()
+
+    def send(member, photo):
+        nomination = proposals.propose(live, member, 0, None)
+        seen = str(nomination.changed_us)
+        given = Answer(accepts=True, seen=seen, statement="Vote for me.", upload=photo)
+        answers.answer(live, nomination.id, given)
+
+    send(ANN, b"a" * 6)
+    assert refusal_code(send, BEN, b"b" * 5) == "nominations-photos-full"
+    assert sorted(nomination.statement for nomination in live.nominations()) == ["", "Vote for me."]
+    send(BEN, b"b" * 4)
+    assert live.records.photo_bytes(live.call) == 10
