@@ -58,7 +58,7 @@ test-deployment: .venv/ready  ## of the gate: the README's Compose job, on a rea
 	@$(LONG) $(GATE) tests/compose
 
 # Together with `make test`, these run every test once.
-SUITES = unit simulation lifecycle stories release cluster web browser chaos mutations compose playbooks moving server servers pythons
+SUITES = unit simulation lifecycle stories release cluster web browser chaos porcupine mutations compose playbooks moving server servers pythons
 .PHONY: test-system test-faults test-deployment $(SUITES:%=test-%)
 
 test-all: test test-long  ## every test
@@ -91,6 +91,9 @@ test-web: .venv/ready  ## the voting site without a browser, and abusive clients
 
 test-chaos: .venv/ready  ## chaos runs, and their faults one by one
 	@$(LONG) $(SUITE) tests/chaos
+
+test-porcupine: .venv/ready  ## an outside checker judges chaos runs; needs Rust
+	@$(LONG) $(SUITE) tests/porcupine
 
 test-mutations: .venv/ready  ## every planted fault must be found
 	@$(POOL) -m mutation $(APART); status=$$?; $(LONG) -m mutation $(CHAOS_RUNS) && exit $$status

@@ -42,6 +42,7 @@ LONGEST_FIRST = (
     *OWN_CONTAINERS,  # before the shared cluster is up
     "compose",
     "chaos",
+    "porcupine",
     "lifecycle",
     "release",
     "cluster",
