@@ -1,4 +1,4 @@
-"""The JavaScript passes oxlint (`.oxlintrc.json`, which forbids import cycles) and tsc."""
+"""The JavaScript passes oxlint (`.oxlintrc.json`, which forbids import cycles), tsc and Biome."""
 
 import re
 import shutil
@@ -7,9 +7,12 @@ from pathlib import Path
 
 import pytest
 
+from support.processes.former_program import why_not
+
 ROOT = Path(__file__).parents[3]
 OXLINT = shutil.which("oxlint")
 TSC = shutil.which("tsc")
+BIOME = shutil.which("biome")
 UNTYPED = Path(__file__).with_name("untyped_javascript.txt")
 
 
@@ -18,6 +21,15 @@ def test_the_linter_finds_nothing() -> None:
     command = [str(OXLINT), "--format=unix", "--deny-warnings", "web"]
     linted = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
     assert linted.returncode == 0, linted.stdout + linted.stderr
+
+
+@pytest.mark.skipif(BIOME is None, reason="needs biome: conda-forge's package biome, or npm's")
+def test_new_scripts_are_formatted():
+    if reason := why_not("1f3a1feb"):
+        pytest.skip(reason)
+    command = [ROOT / "scripts/format-javascript", "--check"]
+    checked = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert checked.returncode == 0, f"run scripts/format-javascript\n{checked.stderr}"
 
 
 @pytest.mark.skipif(TSC is None, reason="needs tsc: conda-forge's package typescript, or npm's")

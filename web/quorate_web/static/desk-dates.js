@@ -25,9 +25,7 @@ function refresh(request, id) {
 
 for (const field of form.querySelectorAll("input[type=date]")) {
   const request = new XMLHttpRequest();
-  const box = /** @type {HTMLInputElement} */ (
-    field.closest(".dated")?.querySelector("input[type=checkbox]")
-  );
+  const box = /** @type {HTMLInputElement} */ (field.closest(".dated")?.querySelector("input[type=checkbox]"));
   field.addEventListener("change", () => {
     // Without its box, a day would show a count and then leave nobody out.
     if (/** @type {HTMLInputElement} */ (field).value) box.checked = true;

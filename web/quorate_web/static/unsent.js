@@ -42,7 +42,8 @@ function keepAnswers(form) {
   const isPosted = form.hasAttribute("data-posted");
   // A button's answer is in no field, so its review would differ from any draft.
   const hasButtons = form.querySelector("button[data-answer]") !== null;
-  if (isPosted && !hasButtons && !arrivedByHistory()) draft.save(); // the answers may come from another web server
+  if (isPosted && !hasButtons && !arrivedByHistory())
+    draft.save(); // the answers may come from another web server
   else draft.restore();
   // Otherwise Back to this page would find the browser's offer to send a form again.
   if (isPosted) history.replaceState(history.state, "", ballotAddress(election));
@@ -62,5 +63,8 @@ function watchReview(form) {
 /** @param {[string, unknown][]} entries */
 function marksOf(entries) {
   const answers = entries.filter(([name, value]) => /^q\d/.test(name) && value !== "");
-  return answers.map((answer) => answer.join("=")).sort().join("&");
+  return answers
+    .map((answer) => answer.join("="))
+    .sort()
+    .join("&");
 }

@@ -11,11 +11,36 @@ const MIN_LETTERS_TO_REPLACE = 6;
 
 /** The Latin letters that Unicode does not decompose, by their plain letters. */
 const SPECIAL_LETTERS = {
-  ae: "æ", b: "ƀƃɓ", c: "ƈȼɕ", d: "ðđƌȡɖɗ", e: "ǝɇəɛ", f: "ƒ", g: "ǥɠ", h: "ħɦ", i: "ıɨ",
-  j: "ȷɉɟʄʝ", k: "ƙ", l: "łƚȴɫɬɭ", m: "ɱ", n: "ŋƞȵɲɳ", o: "øɔ", oe: "œ", p: "ƥ", q: "ɋʠ",
-  r: "ɍɼɽɾ", s: "ȿʂ", t: "ŧƫƭȶʈ", th: "þ", u: "ʉ", v: "ʋ", y: "ƴɏ", z: "ƶȥɀʐʑ",
+  ae: "æ",
+  b: "ƀƃɓ",
+  c: "ƈȼɕ",
+  d: "ðđƌȡɖɗ",
+  e: "ǝɇəɛ",
+  f: "ƒ",
+  g: "ǥɠ",
+  h: "ħɦ",
+  i: "ıɨ",
+  j: "ȷɉɟʄʝ",
+  k: "ƙ",
+  l: "łƚȴɫɬɭ",
+  m: "ɱ",
+  n: "ŋƞȵɲɳ",
+  o: "øɔ",
+  oe: "œ",
+  p: "ƥ",
+  q: "ɋʠ",
+  r: "ɍɼɽɾ",
+  s: "ȿʂ",
+  t: "ŧƫƭȶʈ",
+  th: "þ",
+  u: "ʉ",
+  v: "ʋ",
+  y: "ƴɏ",
+  z: "ƶȥɀʐʑ",
 };
-const PLAIN_LETTERS = new Map(Object.entries(SPECIAL_LETTERS).flatMap(([plain, letters]) => [...letters].map((letter) => [letter, plain])));
+const PLAIN_LETTERS = new Map(
+  Object.entries(SPECIAL_LETTERS).flatMap(([plain, letters]) => [...letters].map((letter) => [letter, plain])),
+);
 /** @type {Record<string, string>} */
 const UMLAUTS = { ä: "ae", ö: "oe", ü: "ue", Ä: "ae", Ö: "oe", Ü: "ue", ø: "oe", Ø: "oe" };
 const SEPARATORS = /(?:[\p{P}\p{White_Space}]|[^0-9A-Za-z\P{ASCII}])+/u;
@@ -81,7 +106,9 @@ function isTypo(one, other) {
   const innerPositions = [...long.keys()].slice(1, -1);
   if (short.length < long.length) {
     const without = (/** @type {number} */ position) => long.filter((_, index) => index !== position).join("");
-    return long.length >= MIN_LETTERS_TO_DROP && innerPositions.some((position) => without(position) === short.join(""));
+    return (
+      long.length >= MIN_LETTERS_TO_DROP && innerPositions.some((position) => without(position) === short.join(""))
+    );
   }
 
   const differing = [...long.keys()].filter((index) => short[index] !== long[index]);

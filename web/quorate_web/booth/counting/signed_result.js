@@ -17,7 +17,8 @@ const digits = matching(/^\d+(\.\d+)?$/, MAX_DIGITS);
 const decision = oneOf("adopted", "rejected", "no-quorum", "tied", "elected", "run-off", "vacant");
 
 /** Reads an amount. One with decimals is read in its method's units. @type {import("../formats/schema.js").Schema<bigint>} */
-const amount = (value, where) => BigInt(typeof value === "string" ? digits(value, where).replace(".", "") : integer()(value, where));
+const amount = (value, where) =>
+  BigInt(typeof value === "string" ? digits(value, where).replace(".", "") : integer()(value, where));
 
 /** Return the schema of a result that has so many choices. @param {Question} question @param {number} choiceCount */
 function resultSchema(question, choiceCount) {
@@ -25,8 +26,14 @@ function resultSchema(question, choiceCount) {
   const choices = list(choice);
   const amounts = list(amount, choiceCount, choiceCount);
   const attendance = object({ entitled: amount, needed: amount, voted: amount });
-  const round = object({ step: word, votes: amounts }, { cut: amount, elected: choices, keep: amounts, lost: amount, of: choice, quota: amount });
-  const tie = object({ among: choices, by: word, chosen: choices, step: word }, { earlier: integer(1), round: integer(1) });
+  const round = object(
+    { step: word, votes: amounts },
+    { cut: amount, elected: choices, keep: amounts, lost: amount, of: choice, quota: amount },
+  );
+  const tie = object(
+    { among: choices, by: word, chosen: choices, step: word },
+    { earlier: integer(1), round: integer(1) },
+  );
   return object(
     { blank: amount, id: oneOf(question.id) },
     {

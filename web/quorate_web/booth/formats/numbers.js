@@ -39,6 +39,8 @@ export function formatNumber(number, { decimalMark, groupMark, groupSize }) {
 export function readNumber(text, format) {
   const [written = ""] = /\d+([\s.,'’]\d+)*/.exec(text) ?? [];
   const number = written.replaceAll(format.groupMark, "").replace(format.decimalMark, ".");
-  const isWellFormed = /^\d+(\.\d+)?$/.test(number) && [formatNumber(number, format), number.replace(".", format.decimalMark)].includes(written);
+  const isWellFormed =
+    /^\d+(\.\d+)?$/.test(number) &&
+    [formatNumber(number, format), number.replace(".", format.decimalMark)].includes(written);
   return isWellFormed ? number : "";
 }

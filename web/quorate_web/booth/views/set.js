@@ -50,14 +50,21 @@ export function positionLabel(definition) {
   const mine = several();
   const ballot = mine?.find(definition);
   if (!mine || !ballot) return null;
-  return make("p", { class: "step" }, live(() => _("Ballot %(number)s of %(total)s", mine.position(ballot))));
+  return make(
+    "p",
+    { class: "step" },
+    live(() => _("Ballot %(number)s of %(total)s", mine.position(ballot))),
+  );
 }
 
 /** Return why the member has fewer ballots than they were invited to. With none left, the page itself says why. */
 export function annulledNotes() {
   if (!visit?.mine.ballots.length) return [];
   return visit.mine.annulled.map(({ title, reason }) => {
-    const annulled = withName(({ name }) => _("“%(title)s” is annulled.", { title: name }), () => title);
+    const annulled = withName(
+      ({ name }) => _("“%(title)s” is annulled.", { title: name }),
+      () => title,
+    );
     return make("p", { class: "note" }, annulled, " ", localized("cast.because", { reason }));
   });
 }
@@ -82,11 +89,20 @@ export function castBox(definition, advice) {
   if (mine.areAllCast) return successBox(allCastTitle(), advice);
   if (!mine.left.length) return null;
   // A voter who saw the green tick would stop here.
-  const heading = make("h1", {}, live(() => _("Ballot %(number)s of %(total)s is cast", mine.position(ballot))));
+  const heading = make(
+    "h1",
+    {},
+    live(() => _("Ballot %(number)s of %(total)s is cast", mine.position(ballot))),
+  );
   return make("div", { class: "success" }, heading, wayOn(definition));
 }
 
-const allCastTitle = () => make("h1", {}, live(() => _("All your ballots are cast")));
+const allCastTitle = () =>
+  make(
+    "h1",
+    {},
+    live(() => _("All your ballots are cast")),
+  );
 
 /**
  * Return the button to the next ballot, or why this code cannot open it. Null if none is left.
@@ -104,7 +120,9 @@ export function wayOn(definition) {
     return make("section", {}, go);
   }
   if (!mine.left.some((ballot) => ballot !== current)) return null;
-  const why = live(() => _("Your code was replaced. To go on, use the link or the code in your newest e-mail or letter."));
+  const why = live(() =>
+    _("Your code was replaced. To go on, use the link or the code in your newest e-mail or letter."),
+  );
   return make("section", {}, make("p", {}, make("strong", {}, why)), newLink());
 }
 
@@ -127,7 +145,18 @@ export function wayOnIfAnnulled(definition, deadline) {
 
 /** Return the button to the list of the member's ballots. */
 export function overviewButton() {
-  return several() && make("p", {}, make("button", { type: "button", class: "plain", onclick: () => showOverview() }, live(() => _("All my ballots"))));
+  return (
+    several() &&
+    make(
+      "p",
+      {},
+      make(
+        "button",
+        { type: "button", class: "plain", onclick: () => showOverview() },
+        live(() => _("All my ballots")),
+      ),
+    )
+  );
 }
 
 /** Return the address of the set's result, which checks all of the member's votes; or undefined. */
@@ -143,14 +172,24 @@ export function showOverview(more) {
   if (!visit) return;
   const { mine, open } = visit;
   const cards = mine.ballots.map((ballot) => {
-    const look = !ballot.needs_other_code && button(ballot.voted ? "fill.go" : "choose.this", () => open(ballot), "plain");
+    const look =
+      !ballot.needs_other_code && button(ballot.voted ? "fill.go" : "choose.this", () => open(ballot), "plain");
     return make("li", {}, make("section", {}, verbatim("h2", ballot.title), stateOf(ballot), look));
   });
   let heading = [verbatim("h1", mine.title)];
   if (mine.areAllCast) heading = [successBox(allCastTitle(), verbatim("p", mine.title))];
-  else if (mine.left.length) heading = [make("h1", {}, live(() => _("You still have a ballot to cast"))), verbatim("p", mine.title, { class: "lead" })];
+  else if (mine.left.length)
+    heading = [
+      make(
+        "h1",
+        {},
+        live(() => _("You still have a ballot to cast")),
+      ),
+      verbatim("p", mine.title, { class: "lead" }),
+    ];
   const isOver = !mine.ballots.some((ballot) => ballot.is_open);
-  const result = isOver && make("p", {}, make("a", { class: "button", href: setResultAddress() ?? "" }, localized("watch.result")));
+  const result =
+    isOver && make("p", {}, make("a", { class: "button", href: setResultAddress() ?? "" }, localized("watch.result")));
   showFinalStep(heading, wayOn(), result, make("ul", { class: "cards" }, cards), annulledNotes(), more);
 }
 

@@ -24,12 +24,24 @@ const votesOf = (spellings) => sum(spellings.map(({ votes }) => votes ?? 0n));
  * @param {Record<string, any>} result
  * @param {{assessment: import("../counting/doubts.js").Assessment, format: Format, spellings: Spelling[]}} facts
  */
-export function writeInLines(question, { ties = [], write_ins: { moved, names, votes } }, { assessment, format, spellings }) {
-  if (!moved) return make("p", {}, live(() => _("Write-in votes that are not reviewed: {}.", format(BigInt(votes)))));
+export function writeInLines(
+  question,
+  { ties = [], write_ins: { moved, names, votes } },
+  { assessment, format, spellings },
+) {
+  if (!moved)
+    return make(
+      "p",
+      {},
+      live(() => _("Write-in votes that are not reviewed: {}.", format(BigInt(votes)))),
+    );
 
   /** Return the choices that have any of these votes, with their figures. @param {bigint[]} amounts */
   function listVotes(amounts) {
-    const choices = sortByAmount(amounts, [...amounts.keys()].filter((choice) => amounts[choice] > 0n));
+    const choices = sortByAmount(
+      amounts,
+      [...amounts.keys()].filter((choice) => amounts[choice] > 0n),
+    );
     return choices.map((choice) => `${choiceName(question, choice)} ${format(amounts[choice])}`).join(", ");
   }
 
@@ -40,20 +52,47 @@ export function writeInLines(question, { ties = [], write_ins: { moved, names, v
   const unlikeNames = new Set(unlikeSpellings.map(({ name }) => name));
   const listed = question.choices.slice(0, question.choices.length - names.length);
   const warnings = [
-    assessment.voided && live(() => _("Had the review counted the void write-in votes, the outcome could be different.")),
+    assessment.voided &&
+      live(() => _("Had the review counted the void write-in votes, the outcome could be different.")),
     unlikeSpellings.length > 0 &&
       withName(
-        ({ name }) => _("The review counted write-in votes for a name that does not clearly resemble what the voters wrote: {}.", name),
+        ({ name }) =>
+          _(
+            "The review counted write-in votes for a name that does not clearly resemble what the voters wrote: {}.",
+            name,
+          ),
         () => (hasVotes(spellings) ? listVotes(unlike) : [...unlikeNames].join(", ")),
       ),
     ties.some((/** @type {{by: string}} */ { by }) => by === "lot") &&
-      live(() => _("The lot was drawn after the review of write-ins. The officer's decisions in a review can change whom the lot picks.")),
+      live(() =>
+        _(
+          "The lot was drawn after the review of write-ins. The officer's decisions in a review can change whom the lot picks.",
+        ),
+      ),
     ...findLookAlikes(listed, names).map((pair) => localized("verify.look-alike", pair)),
   ].filter(Boolean);
   return [
-    sum(gains) > 0n && make("p", {}, withName(({ name }) => _("Write-in votes counted after the review: {}.", name), () => listVotes(gains))),
-    voided > 0n && make("p", {}, live(() => describeVoid(question, voided, spellings, format))),
-    warnings.length > 0 && make("div", { class: "note warn" }, warnings.map((warning) => make("p", {}, warning))),
+    sum(gains) > 0n &&
+      make(
+        "p",
+        {},
+        withName(
+          ({ name }) => _("Write-in votes counted after the review: {}.", name),
+          () => listVotes(gains),
+        ),
+      ),
+    voided > 0n &&
+      make(
+        "p",
+        {},
+        live(() => describeVoid(question, voided, spellings, format)),
+      ),
+    warnings.length > 0 &&
+      make(
+        "div",
+        { class: "note warn" },
+        warnings.map((warning) => make("p", {}, warning)),
+      ),
   ];
 }
 
@@ -71,7 +110,8 @@ function describeVoid(question, voided, spellings, format) {
   const excess = hasVotes(spellings) ? voided - invalid : 0n;
   const sentences = [_("Void write-in votes: {}.", format(voided))];
   if (invalid > 0n) sentences.push(_("Declared invalid in the review: {}.", format(invalid)));
-  if (excess > 0n && isCumulative(question)) sentences.push(_("Above the limit for one candidate: {}.", format(excess)));
+  if (excess > 0n && isCumulative(question))
+    sentences.push(_("Above the limit for one candidate: {}.", format(excess)));
   else if (excess > 0n) sentences.push(_("Duplicates of a name on the same ballot: {}.", format(excess)));
   return sentences.join(" ");
 }
@@ -90,8 +130,18 @@ export function spellingTable(spellings, format) {
       "tr",
       {},
       make("td", {}, verbatim("bdi", spelling)),
-      make("td", {}, name ? verbatim("bdi", name) : localized("verify.counts-for-nobody"), isUnlike && make("div", { class: "flaw" }, localized("verify.unlike"))),
-      votes !== null && make("td", { class: "figure" }, live(() => format(votes))),
+      make(
+        "td",
+        {},
+        name ? verbatim("bdi", name) : localized("verify.counts-for-nobody"),
+        isUnlike && make("div", { class: "flaw" }, localized("verify.unlike")),
+      ),
+      votes !== null &&
+        make(
+          "td",
+          { class: "figure" },
+          live(() => format(votes)),
+        ),
     ),
   );
   return [make("h3", {}, localized("verify.review")), make("table", { class: "spellings" }, headings, rows)];
