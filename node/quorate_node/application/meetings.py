@@ -161,12 +161,14 @@ class MeetingApplication:
                 state=pb.MeetingState.ValueType(meeting.stage),
                 revision=meeting.attendance.revision,
                 presence=attendance.presence,
-                votes=[vote_message(state, vote) for vote in meeting.votes if vote.has_questions],
+                votes=[
+                    vote_message(state, vote) for vote in meeting.votes if _is_own_vote(state, vote)
+                ],
                 # The agenda's other items, by their position in the whole agenda.
                 without_vote={
                     position: vote_message(state, agenda_item)
                     for position, agenda_item in enumerate(meeting.votes, 1)
-                    if not agenda_item.has_questions
+                    if not _is_own_vote(state, agenda_item)
                 },
                 current="" if current_vote is None else current_vote.name,
                 members_only=meeting.access.members_only,
@@ -419,6 +421,12 @@ def _meeting_summary(meeting: Meeting) -> pb.MeetingSummary:
     return summary
 
 
+def _is_own_vote(state: Elections, item: Vote) -> bool:
+    """Return whether an item has questions, and has not opened as an election of its own."""
+    name = item.election_name
+    return item.has_questions and (name == item.name or name not in state.elections)
+
+
 def vote_message(state: Elections, vote: Vote) -> pb.MeetingVote:
     """Return an item of the agenda as the API shows it."""
     message = pb.MeetingVote(
@@ -432,13 +440,13 @@ def vote_message(state: Elections, vote: Vote) -> pb.MeetingVote:
     if vote.hands_us:  # it was decided by a show of hands
         message.hands_time.FromMicroseconds(vote.hands_us)
 
-    # Once a vote is held, it is an election of the same name.
-    election = state.elections.get(vote.name)
+    # Once a vote is held, it is an election of the same name, or of that which its draft states.
+    election = state.elections.get(vote.election_name)
     if election is None:
         return message
     message.state = _vote_state(state, election)
     message.ballots = election.voted.voters
-    message.deleted = vote.is_deleted
+    message.deleted = vote.is_deleted or election.deletion is not None
     message.held = state.is_held(election)
     if (paper := election.paper) is not None:
         message.takes_paper = True

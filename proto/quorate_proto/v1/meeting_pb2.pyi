@@ -494,7 +494,7 @@ class GetMeetingResponse(_message.Message):
 
     @_builtins.property
     def without_vote(self) -> _containers.MessageMap[_builtins.int, Global___MeetingVote]:
-        """The agenda's items that have no questions, by their place in the whole agenda, from 1. `votes` fill the others."""
+        """The items that have no questions or have opened in advance, by their place in the agenda, from 1. `votes` fill the others."""
 
     def __init__(
         self,

@@ -34,7 +34,7 @@ def enter(
     draft = VoteDraft.read(vote.draft)
     terms = draft.definition_by_hands(meeting.terms, action.held_us)
     # `measures_of` is empty unless the vote has one question, in which everybody picks one answer.
-    if draft.secret or draft.roll_call or not measures_of(terms):
+    if draft.secret or draft.roll_call or draft.in_advance or not measures_of(terms):
         return Outcome.NOT_BY_HAND
     entitled = meetings.replay_signed_set(state, meeting, draft, action)
     if isinstance(entitled, Outcome):

@@ -18,6 +18,8 @@ Rule 4: at most one vote of a meeting is open, or awaits paper.
 Rule 5: check-ins leave no row in the audit log.
 Rule 6: the members and cards of a meeting with an electorate are its entries, and not the roll's.
 Rule 7: a guest is an entry that checks in and holds proxies. It has no ballot, and is in no total.
+Rule 8: a vote that is held in advance never opens here. Its draft names an ordinary election, and
+is fixed while that exists.
 """
 
 from collections.abc import Callable, Iterable, Sequence
@@ -317,6 +319,9 @@ def _check_replacement(state: StateStore, before: Vote | None, action: PutVote) 
         return Outcome.VOTE_OPENED
     if before is None or action.replaces != _hash(before.draft):
         return Outcome.DRAFT_CHANGED
+    is_only_moved = action.draft == action.replaces
+    if before.election_name in state.elections and not is_only_moved:  # rule 8
+        return Outcome.VOTE_OPENED
     return None
 
 
@@ -331,6 +336,8 @@ def open_vote(
         return rejection
 
     draft = VoteDraft.read(vote.draft)
+    if draft.in_advance:  # rule 8
+        return Outcome.MALFORMED
     entitled = replay_signed_set(state, meeting, draft, action)
     if isinstance(entitled, Outcome):
         return entitled

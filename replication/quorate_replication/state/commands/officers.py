@@ -204,7 +204,7 @@ def _format_of_terms(terms: MeetingTerms) -> DataFormat:
 def _format_of_vote(draft: VoteDraft) -> DataFormat:
     if not draft.questions:  # an item of the agenda without a vote
         return DataFormat.V7
-    if draft.withhold_rare_weights:
+    if draft.needs_format_10:
         return DataFormat.V10
     if needs_format_9(draft.questions):
         return DataFormat.V9

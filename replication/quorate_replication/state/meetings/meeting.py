@@ -72,6 +72,13 @@ class Vote(NamedTuple):
         """
         return b'"questions":' in self.draft
 
+    @property
+    def election_name(self) -> str:
+        """The name of its election. Only one that is held in advance has another than its own."""
+        if b'"election":' not in self.draft:  # as in `has_questions`
+            return self.name
+        return VoteDraft.read(self.draft).election or self.name
+
     def prepared(self) -> "Vote":
         """Return the vote as it was before its opening."""
         return Vote(self.name, self.draft)
