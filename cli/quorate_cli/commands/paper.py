@@ -113,6 +113,8 @@ def mark(
         with retry_hint(settings, check_command, "paper", "mark", *retry_arguments):
             answers = _mark_all(poll, people, attempt)
         _print_answers(settings, poll, answers)
+        with suppress(QuorateError):
+            _print_proxies(poll, people)
         marked = [answer.person for answer in answers if answer.outcome == ActionOutcome.DONE]
         with suppress(QuorateError):  # the marks stand all the same
             if warning := marking.secrecy_warning(poll, marked):
@@ -150,6 +152,19 @@ def _print_answers(settings: Settings, poll: Poll, answers: Sequence[marking.Mar
             admit = console.command_line("quorate", "election", "admit", *words)
             lines.append(f"Nothing is marked. Put them back in their former group, or run: {admit}")
     console.print_result({"election": poll.name, "members": rows}, *lines, as_json=settings.json)
+
+
+def _print_proxies(poll: Poll, people: Sequence[marking.Person]) -> None:
+    """Name the members whom these people represent, unless they were named with them."""
+    represented = marking.represented_by(poll, people)
+    for holder in people:
+        names = [
+            person.name for person in represented.get(holder.member, ()) if person not in people
+        ]
+        if names:
+            console.print_note(
+                f"{holder.name} also votes for: {', '.join(names)}; each needs a mark and a paper"
+            )
 
 
 def _answer_json(answer: marking.Marked) -> dict[str, object]:

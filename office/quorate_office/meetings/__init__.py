@@ -15,7 +15,7 @@ only by their numbers.
 | The door | `members`, `door`, `door_lists`, `guests`, `walk_ins` |
 | Chairing | `chairing`, `votes`, `secret`, `hands`, `guards`, `doubts` |
 | The chair's page | `overview`, `chair_overview` |
-| Amending | `amendments` |
+| Changing a vote | `amendments`, `withdrawals`, `printed_papers` |
 | Afterwards | `minutes`, `attendance`, `participants`, `audit` |
 
 A change that the cluster refuses raises `refusals.MeetingRefused`. A step that the chair must

@@ -9,6 +9,7 @@ from quorate_common.messages import Message
 from quorate_office.meetings import exclusions, weighting
 from quorate_office.meetings.meeting_key import is_kept, lacks_backup, needs_key
 from quorate_office.meetings.members import MeetingMembers
+from quorate_office.meetings.printed_papers import are_papers_current
 from quorate_office.meetings.proxy_requests import count_outdated, count_waiting, standing_requests
 from quorate_office.meetings.votes import is_unopened
 from quorate_office.nominations.checks import meeting_questions, vote_warnings
@@ -30,6 +31,7 @@ class ChairOverview:
         has_call: whether the meeting has a call for nominations.
         nomination_warnings: by unopened vote, the warnings about its nominations.
         outdated_instructions: by vote, how many proxy instructions are for an earlier wording.
+        are_papers_current: by vote whose ballot papers were printed, whether they still fit it.
         waiting_requests: the number of requests for a proxy that need an officer's decision.
         needs_key: whether secret votes are set up, and their key is not on this machine.
         asks_about_rare_weights: whether a secret vote withholds them unless its draft says not to.
@@ -41,6 +43,7 @@ class ChairOverview:
     has_call: bool
     nomination_warnings: Mapping[str, Sequence[Message]]
     outdated_instructions: Mapping[str, int]
+    are_papers_current: Mapping[str, bool]
     waiting_requests: int
     needs_key: bool
     is_key_kept: bool
@@ -83,6 +86,7 @@ def read_chair_overview(
             if is_unopened(vote)
         },
         outdated_instructions=outdated,
+        are_papers_current=are_papers_current(client, folder, meeting),
         waiting_requests=count_waiting(with_numbers, requests),
         needs_key=needs_key(folder, meeting.terms),
         is_key_kept=is_kept(folder, meeting.terms),

@@ -74,6 +74,18 @@ def check_in_scanned(directory: Directory, meeting: str, text: str) -> Movement:
     return set_attendance(directory, meeting, member.number, present=True)
 
 
+def describe_proxies(directory: Directory, meeting: str, holder: int) -> Message | None:
+    """Return the note on whom a person's code also votes for, if they hold any proxy."""
+    current = directory.client.get_meeting(meeting, numbers=True)
+    members = [proxy.member for proxy in current.proxies if proxy.holder == holder]
+    if not members:
+        return None
+    names = MeetingMembers(directory, current.terms).names(members)
+    represented = _names_represented_by(current, names, holder)
+    text = f"this code also votes for: {represented}"
+    return Message(text, code="code-holds-proxies", names=represented) if represented else None
+
+
 def _names_represented_by(meeting: Meeting, names: Mapping[int, str], holder: int) -> str:
     """Return the names of the absent members whose proxies somebody holds, on one line."""
     members = {proxy.member for proxy in meeting.proxies if proxy.holder == holder}

@@ -1,6 +1,5 @@
 """Collects what a meeting's minutes state: attendance, proxies, and each vote with its result."""
 
-from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -34,9 +33,16 @@ from quorate_office.meetings.minutes_notes import (
     earlier_field,
     read_notes,
     whole_wording_of,
+    withdrawn_candidates,
     wording_of,
 )
-from quorate_office.meetings.participants import fixed_participants, forget_deleted, numbers_in
+from quorate_office.meetings.participants import (
+    find_namesakes,
+    fixed_participants,
+    forget_deleted,
+    numbers_in,
+    read_namesakes,
+)
 from quorate_office.meetings.proxy_requests import instructed_ballots
 from quorate_office.publishing import find_publication
 from quorate_office.results.accepted_names import accepted_names
@@ -96,6 +102,7 @@ class VoteRecord(NamedTuple):
         corrected: its wordings before corrections that kept the meaning.
         accepted: the names for the spellings of its write-ins, once they are reviewed.
         history: how a motion was moved, amended and put. None if it has no amendments.
+        withdrawn: the candidates who left its ballot before it opened.
     """
 
     number: int
@@ -113,6 +120,7 @@ class VoteRecord(NamedTuple):
     corrected: Sequence[str] = ()
     accepted: Accepted = MappingProxyType({})
     history: AmendmentHistory | None = None
+    withdrawn: Sequence[str] = ()
 
 
 class Minutes(NamedTuple):
@@ -120,7 +128,7 @@ class Minutes(NamedTuple):
 
     `officers` has a row of the audit log for each person who ran it through a shared certificate.
     `notes` has the texts of `minutes_notes`, by field. `mailings` are the mails and letters that
-    went out.
+    went out. `namesakes` has the numbers of those who shared their name when the meeting ended.
     """
 
     meeting: Meeting
@@ -131,6 +139,7 @@ class Minutes(NamedTuple):
     notes: Mapping[str, str] = MappingProxyType({})
     mailings: Sequence[Row] = ()
     facts: DeskFacts = NO_FACTS
+    namesakes: Collection[int] = ()
 
 
 @dataclass(frozen=True)
@@ -225,7 +234,8 @@ def read_minutes(  # noqa: PLR0913 - some only choose the wording
     login_ids = dict[int, str]()
     if any(vote.draft.roll_call for vote in meeting.votes):
         login_ids = LoginIdFinder(client, codes).find_by_number(_people(attendance))
-    names = distinct_names(attendance)
+    namesakes = read_namesakes(client, folder, meeting)
+    names = distinct_names(attendance, namesakes)
     reader = _VoteReader(client, folder, meeting, names, language, region, login_ids)
     records = [reader.read(number, vote) for number, vote in enumerate(meeting.votes, 1)]
     labels = vote_numbers(meeting)
@@ -242,6 +252,7 @@ def read_minutes(  # noqa: PLR0913 - some only choose the wording
             instructed=instructed.get(record.vote.name),
             earlier=_earlier_wordings(record.vote, notes),
             corrected=_corrected_wordings(record.vote, notes),
+            withdrawn=withdrawn_candidates(record.vote, notes),
             lost_proxies=reader.read_lost_proxies(record.vote, log),
             annulled_hands=_annulled_hands(meeting, record.vote, log),
             accepted=accepted_names(log, record.vote.name) if record.roll_call else {},
@@ -250,7 +261,9 @@ def read_minutes(  # noqa: PLR0913 - some only choose the wording
     ]
     mailings = read_rows(client, folder, meeting)
     facts = read_desk_facts(client, folder, Vote.of_meeting(name, meeting.terms, meeting.state))
-    return Minutes(meeting, attendance, votes, officers, corrections, notes, mailings, facts)
+    return Minutes(
+        meeting, attendance, votes, officers, corrections, notes, mailings, facts, namesakes
+    )
 
 
 @dataclass(frozen=True)
@@ -317,7 +330,8 @@ class _VoteReader:
 
 
 def _earlier_wordings(vote: MeetingVote, notes: Mapping[str, str]) -> list[str]:
-    return _replaced_wordings(notes.get(earlier_field(vote.name), ""), wording_of(vote.draft))
+    note = notes.get(earlier_field(vote.name), "")
+    return _replaced_wordings(note, wording_of(vote.draft), whole_wording_of(vote.draft))
 
 
 def _corrected_wordings(vote: MeetingVote, notes: Mapping[str, str]) -> list[str]:
@@ -325,10 +339,10 @@ def _corrected_wordings(vote: MeetingVote, notes: Mapping[str, str]) -> list[str
     return _replaced_wordings(note, whole_wording_of(vote.draft))
 
 
-def _replaced_wordings(note: str, current: str) -> list[str]:
+def _replaced_wordings(note: str, *current: str) -> list[str]:
     wordings = [line for line in note.splitlines() if line]
     # A wording is stored before it is replaced. If that was refused, it is still the current one.
-    if wordings and wordings[-1] == current:
+    if wordings and wordings[-1] in current:
         wordings.pop()
     return wordings
 
@@ -356,14 +370,18 @@ def _people(attendance: Sequence[Attendee]) -> set[Member]:
     return members
 
 
-def distinct_names(attendance: Sequence[Attendee]) -> dict[int, str]:
-    """Return each attendee's and holder's name, by number. Namesakes get their member number."""
+def distinct_names(attendance: Sequence[Attendee], former: Collection[int]) -> dict[int, str]:
+    """Return each attendee's and holder's name, by number. Namesakes get their member number.
+
+    `former` has the numbers of those who were namesakes, even if the other has been erased since.
+    """
     members = _people(attendance)
-    uses = Counter(name_key(member.display_name) for member in members)
+    namesakes = find_namesakes({member.number: member.display_name for member in members})
+    namesakes.update(former)
     names = dict[int, str]()
     for member in members:
         name = member.display_name
-        if member.member_number and uses[name_key(name)] > 1:
+        if member.member_number and member.number in namesakes:
             name += f" ({member.member_number})"
         names[member.number] = name
     return names

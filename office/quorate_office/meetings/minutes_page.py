@@ -223,7 +223,7 @@ def write_minutes(  # noqa: PLR0913 - how to write them
             links=links,
             meeting=meeting,
             members=members,
-            names=distinct_names(minutes.attendance),
+            names=distinct_names(minutes.attendance, minutes.namesakes),
             notes=minutes.notes,
             officers=minutes.officers,
             only_represented=only_represented(minutes.attendance),

@@ -52,7 +52,7 @@ def _describe_ballots(
         sentence = gettext("Ballots cast by proxies that came with instructions: {}.")
         yield sentence.format(record.instructed)
         yield gettext("It is not recorded whether the holders followed the instructions.")
-    elif record.instructed == 0 and record.earlier:
+    elif record.instructed == 0 and (record.earlier or record.withdrawn):
         yield gettext("Instructions that were given for an earlier wording did not apply.")
     if record.tellers:
         tellers = join_names([isolated(name) for name in record.tellers], gettext)

@@ -8,11 +8,13 @@ Rule 2. Weights and totals come from the roll's log, up to the meeting's end in 
         from its electorate's. So they are the same in every folder, and erasure leaves them.
 Rule 3. A fixed name changes only by erasure, also by one from another folder.
 Rule 4. A meeting's rows are deleted once the cluster has deleted its attendance.
+Rule 5. Who has a namesake is stored with the names, so that erasing one changes no other's entry.
 """
 
 import json
 import math
 import os
+from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -26,10 +28,14 @@ from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.former_names import NamedNumber, meeting_row, stored_names
 from quorate_office.roll.roll_copy import voters_by_number
 from quorate_office.store.database import STORE_FILE, Store
+from quorate_proto.signing.confusables import name_key
 from quorate_proto.signing.electorate import MEMBER, OWN_KEYS
 from quorate_proto.signing.encoding import from_json, to_base64, to_json
 from quorate_proto.signing.roll import Add, Change, Remove, parse_change
 from quorate_record.meetings import MeetingTerms
+
+_NAMESAKES = "namesakes"
+"""The field of `meeting_notes` that has their numbers on the roll, with spaces between them."""
 
 
 class Participants(NamedTuple):
@@ -67,6 +73,42 @@ def keep_names(client: Client, folder: Path, codes: CodeList | None, meeting: Me
         database.executemany(
             "REPLACE INTO meeting_names VALUES (?, ?, ?, ?, ?)", [(key, *name) for name in names]
         )
+        _note_namesakes(store, key)
+
+
+def find_namesakes(names: Mapping[int, str]) -> set[int]:
+    """Return the numbers whose name another number has too."""
+    keys = {number: name_key(name) for number, name in names.items()}
+    uses = Counter(keys.values())
+    return {number for number, key in keys.items() if uses[key] > 1}
+
+
+def _note_namesakes(store: Store, key: int) -> None:
+    """Apply rule 5, unless that is done."""
+    names = store.query("SELECT number, display_name FROM meeting_names WHERE meeting = ?", (key,))
+    noted = _noted_namesakes(store, key)
+    namesakes = noted | find_namesakes(dict(names))
+    if namesakes != noted:
+        numbers = " ".join(map(str, sorted(namesakes)))
+        with store.transaction() as database:
+            database.execute(
+                "REPLACE INTO meeting_notes VALUES (?, ?, ?)", (key, _NAMESAKES, numbers)
+            )
+
+
+def _noted_namesakes(store: Store, key: int) -> set[int]:
+    select = "SELECT text FROM meeting_notes WHERE meeting = ? AND field = ?"
+    rows = store.query(select, (key, _NAMESAKES))
+    return {int(number) for (numbers,) in rows for number in numbers.split()}
+
+
+def read_namesakes(client: Client, folder: Path, meeting: Meeting) -> set[int]:
+    """Return the numbers of the `fixed_participants` who had a namesake among them."""
+    if not meeting.ended_us:
+        return set()
+    with _open(folder) as store:
+        stored = _find_ended(store, client.get_roll_head().cluster, meeting)
+        return _noted_namesakes(store, stored.key) if stored else set()
 
 
 def fixed_participants(
@@ -84,6 +126,7 @@ def fixed_participants(
             names = names_of(client, codes, numbers_in(meeting, events))
             presence, weights = _totals_at_end(client, meeting, events)
             stored = _store_ended(store, cluster, meeting, names, presence, weights)
+        _note_namesakes(store, stored.key)
         _follow_erasures(client, store, stored.key)
         rows = store.query(
             "SELECT number, login, display_name, member_number FROM meeting_names "

@@ -13,11 +13,18 @@ from typing import NamedTuple
 
 from quorate_client import Client, LocalError, Meeting, MeetingVote, VoteDraft
 from quorate_client.errors import local_error
-from quorate_counting.questions import Question
+from quorate_counting.questions import AWAITED_CANDIDATES, Question
+from quorate_office.elections.decision_rules import Candidacy
 from quorate_office.instructions.former_wordings import FormerWording, Places, save_former_wording
 from quorate_office.letters.proxy_form import newer_ballot_rules, wording_digest
+from quorate_office.mail.mailings import read_rows
 from quorate_office.meetings.amendments import read_amendments
-from quorate_office.meetings.minutes_notes import keep_corrected, keep_wording, whole_wording_of
+from quorate_office.meetings.minutes_notes import (
+    keep_corrected,
+    keep_former_candidates,
+    keep_wording,
+    whole_wording_of,
+)
 from quorate_office.meetings.proxy_requests import standing_requests
 from quorate_office.roll.credentials import is_officers_folder
 from quorate_office.store.database import expect_change
@@ -175,6 +182,7 @@ def record_rewording(
 
     expect_change(folder)
     keep_wording(client, folder, meeting, vote, rewording.new)
+    _record_candidates(client, folder, meeting, rewording)
     if not meeting.terms.max_proxies:
         return
     if not is_officers_folder(folder):
@@ -184,6 +192,41 @@ def record_rewording(
         save_former_wording(client, folder, meeting, vote.name, former)
     except LocalError as error:  # the meeting must go on
         log.warning("holders will not see the earlier wording of %s: %s", vote.name, error)
+
+
+def _record_candidates(
+    client: Client, folder: Path, meeting: Meeting, rewording: Rewording
+) -> None:
+    """Store the candidates whom a change takes off a ballot that members have been shown."""
+    new_questions = {question.id: question for question in rewording.new.questions}
+    withdrawn = list[Candidacy]()
+    is_rewritten = False
+    for old in rewording.vote.draft.questions:
+        new = new_questions.get(old.id)
+        for name in _names_gone(old, new):
+            if new is None or new.counting_method.is_motion or _is_respelled(name, old, new):
+                is_rewritten = True
+            else:
+                withdrawn.append(Candidacy(old, name))
+    if (withdrawn or is_rewritten) and not _is_being_drafted(client, folder, meeting):
+        keep_former_candidates(
+            client, folder, meeting, rewording.vote, withdrawn=withdrawn, is_rewritten=is_rewritten
+        )
+
+
+def _names_gone(old: Question, new: Question | None) -> list[str]:
+    staying = {AWAITED_CANDIDATES, *(new.choices if new else ())}
+    return [old.choices[choice] for choice in old.candidates if old.choices[choice] not in staying]
+
+
+def _is_respelled(name: str, old: Question, new: Question) -> bool:
+    added = [choice for choice in new.choices if choice not in old.choices]
+    return len(added) <= _MAX_RESPELLED and _most_alike(name, added) is not None
+
+
+def _is_being_drafted(client: Client, folder: Path, meeting: Meeting) -> bool:
+    """Return whether a meeting has neither begun nor sent its members anything."""
+    return not meeting.began_us and not read_rows(client, folder, meeting)
 
 
 def _ballot_rules(question: Question) -> tuple[object, ...]:

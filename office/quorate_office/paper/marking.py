@@ -332,7 +332,7 @@ def _time_of_mark(poll: Poll, person: Person) -> datetime | None:
 def exposed_weights(poll: Poll, marks: Iterable[PaperMark]) -> list[int]:
     """Return the weights whose papers, with these marks, would show the tellers whose they are."""
     ballots = [Ballot(mark.number, mark.weight, on_paper=True) for mark in marks]
-    if poll.definition.roll_call or not ballots:
+    if not (poll.warns_of_exposure and ballots):
         return []
     return exposed_papers(anonymity_sets(ballots, poll.entitled))
 
@@ -452,6 +452,17 @@ def proxy_holders(poll: Poll) -> dict[int, int]:
     if not poll.entitled:
         return {}
     return {proxy.member: proxy.holder for proxy in poll.entitled.proxies}
+
+
+def represented_by(poll: Poll, people: Iterable[Person]) -> dict[int, list[Person]]:
+    """Return the members for whom each of these holders votes, by the number of their entry."""
+    holder_of = proxy_holders(poll)
+    wanted = {person.member for person in people}
+    members = [member for member, holder in holder_of.items() if holder in wanted]
+    represented = dict[int, list[Person]]()
+    for person in by_members(poll, members):
+        represented.setdefault(holder_of[person.member], []).append(person)
+    return represented
 
 
 def _people(poll: Poll, entries: Iterable[Voter]) -> list[Person]:

@@ -4,13 +4,15 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
+from quorate_client import ActionOutcome
 from quorate_common.messages import Message
 from quorate_counting.paper import offered
 from quorate_counting.questions import Question
 from quorate_office.mail import Mailer
+from quorate_office.meetings.printed_papers import are_papers_current
 from quorate_office.paper import counting, marking, printing, typed
 from quorate_office.paper.counting import Summary
-from quorate_office.paper.marking import Person
+from quorate_office.paper.marking import Marked, Person
 from quorate_office.paper.poll import Poll
 from quorate_office.roll.languages import has_languages
 
@@ -64,7 +66,9 @@ class MarkOverview:
     Attributes:
         matches: the first `marking.MAX_FOUND` members who match.
         has_more: whether further members match.
-        marked_at_us: the time of each mark, by ballot number. Empty if nobody matches.
+        marked_at_us: the time of each mark, by ballot number. Empty if the page names nobody.
+        proxies: whom each holder on the page votes for, by the number of the holder's entry.
+        has_outdated_papers: whether a meeting's vote has changed since its papers were printed.
         may_lack_marks: see `counting.may_lack_marks`. It is checked only on the first visit.
         secrecy_warning: set if the paper that is about to be handed out would not be secret.
     """
@@ -73,17 +77,20 @@ class MarkOverview:
     matches: Sequence[Person]
     has_more: bool
     marked_at_us: Mapping[int, int]
+    proxies: Mapping[int, Sequence[Person]]
+    has_outdated_papers: bool
     may_lack_marks: bool
     secrecy_warning: Message | None
 
 
 def read_mark_overview(
-    poll: Poll, search: str, just_marked: Sequence[Person], *, is_first_visit: bool
+    poll: Poll, search: str, answers: Sequence[Marked], *, is_first_visit: bool
 ) -> MarkOverview:
-    """Search for members. The warning is about `just_marked`, or else about an only match."""
+    """Search for members. The warning is about those just marked, or else about an only match."""
     matches = marking.search(poll, search) if search and poll.is_marking else []
-    marked_at_us = _times_of_marks(poll, matches) if matches else {}
-    takers = just_marked
+    proxies = marking.represented_by(poll, [*matches, *(answer.person for answer in answers)])
+    marked_at_us = _times_of_marks(poll, matches) if matches or proxies else {}
+    takers = [answer.person for answer in answers if answer.outcome == ActionOutcome.DONE]
     if not takers and len(matches) == 1 and matches[0].number not in marked_at_us:
         takers = matches
     return MarkOverview(
@@ -91,6 +98,8 @@ def read_mark_overview(
         matches=matches[: marking.MAX_FOUND],
         has_more=len(matches) > marking.MAX_FOUND,
         marked_at_us=marked_at_us,
+        proxies=proxies,
+        has_outdated_papers=poll.is_marking and _has_outdated_papers(poll),
         secrecy_warning=marking.secrecy_warning(poll, takers),
         may_lack_marks=is_first_visit and poll.is_marking and _may_lack_marks(poll),
     )
@@ -107,6 +116,12 @@ def _times_of_marks(poll: Poll, people: Sequence[Person]) -> dict[int, int]:
         if any((part.name, own.number) not in marked for part, own in ballots[person.login]):
             times_us.pop(person.number, None)
     return times_us
+
+
+def _has_outdated_papers(poll: Poll) -> bool:
+    if poll.meeting is None:
+        return False
+    return not are_papers_current(poll.client, poll.store.folder, poll.meeting).get(poll.name, True)
 
 
 def _may_lack_marks(poll: Poll) -> bool:

@@ -13,7 +13,9 @@ from quorate_client import (
     ElectionState,
     EntitledSet,
     LocalError,
+    Meeting,
     MeetingState,
+    MeetingVote,
     NotFound,
 )
 from quorate_client.errors import local_error
@@ -55,6 +57,7 @@ class Poll:
         parts: those that stand, if it is a whole set. `definition` is then the first one's. Members
             are marked in a set, and papers are counted in its parts.
         marked: how many members are marked for any of their ballots.
+        meeting: the meeting, if it is one of its votes.
     """
 
     client: Client = field(repr=False)
@@ -64,6 +67,7 @@ class Poll:
     sealed: SealedDefinition | None = None
     parts: Sequence["Poll"] = ()
     marked: int = 0
+    meeting: Meeting | None = field(default=None, repr=False)
 
     @classmethod
     def of(cls, client: Client, codes: CodeList, name: str) -> Self:
@@ -108,9 +112,9 @@ class Poll:
             raise Refused("NO_PAPER", Message(problem, code="paper-not-allowed", name=name))
         title = election.title or details.definition.title
         sealed = read_sealed(client, election)
-        if sealed and election.meeting:  # its sealed definition has only its name for a title
-            item = client.get_meeting(election.meeting).vote(name)
-            title = item.draft.title if item else title
+        meeting = client.get_meeting(election.meeting) if election.meeting else None
+        if meeting and (item := meeting.vote(name)):
+            title = item.draft.title  # a sealed definition has only the vote's name for a title
         alone = replace(
             Vote.of_election(election), title=title, details=details, election_set=vote.election_set
         )
@@ -121,12 +125,19 @@ class Poll:
             details.definition,
             sealed.definition if sealed else None,
             marked=election.paper.marks,
+            meeting=meeting,
         )
 
     @classmethod
     def whole(cls, client: Client, codes: CodeList, name: str) -> Self:
         """Like `read`, but the name of any part of a set gives the whole set."""
         return cls.read(client, codes, name, whole=True)
+
+    @classmethod
+    def planned(cls, client: Client, codes: CodeList, meeting: Meeting, item: MeetingVote) -> Self:
+        """Like `read`, for a vote that has not opened."""
+        vote = _as_unopened_vote(client, meeting, item)
+        return cls._of_part(client, codes, vote, vote.leading)
 
     def again(self) -> Self:
         """Read the poll from the cluster again."""
@@ -136,6 +147,26 @@ class Poll:
     def election(self) -> Election:
         """The election whose papers are counted. Of a set, it is the least advanced part."""
         return self.vote.leading
+
+    @property
+    def item(self) -> MeetingVote | None:
+        """Its entry on the agenda, if it is a meeting's vote."""
+        return self.meeting.vote(self.name) if self.meeting else None
+
+    @property
+    def is_planned(self) -> bool:
+        """Whether it is a meeting's vote that has not opened, so that it can still change."""
+        return self.meeting is not None and self.election.state == ElectionState.ANNOUNCED
+
+    @property
+    def warns_of_exposure(self) -> bool:
+        """Whether to warn that tellers can tell whose a paper is.
+
+        A roll call shows that anyway. A meeting's other open votes warn once, in their form.
+        """
+        if self.item is not None:
+            return self.item.draft.secret
+        return not self.definition.roll_call
 
     @property
     def counted_polls(self) -> Sequence["Poll"]:
@@ -299,14 +330,18 @@ def _find_unopened_vote(client: Client, name: str) -> Vote | None:
         except NotFound:
             continue
         if vote := meeting.vote(name):
-            election = Election(
-                name=name,
-                meeting=meeting.name,
-                groups=meeting.terms.groups,
-                electorate=meeting.terms.meeting_id,
-                state=ELECTION_STATE_ANNOUNCED,
-            )
-            definition = vote.draft.definition(meeting.terms, 0)
-            details = ElectionDetails(election, definition, client.cluster_clock())
-            return replace(Vote.of_election(election), details=details)
+            return _as_unopened_vote(client, meeting, vote)
     return None
+
+
+def _as_unopened_vote(client: Client, meeting: Meeting, item: MeetingVote) -> Vote:
+    election = Election(
+        name=item.name,
+        meeting=meeting.name,
+        groups=meeting.terms.groups,
+        electorate=meeting.terms.meeting_id,
+        state=ELECTION_STATE_ANNOUNCED,
+    )
+    definition = item.draft.definition(meeting.terms, 0)
+    details = ElectionDetails(election, definition, client.cluster_clock())
+    return replace(Vote.of_election(election), details=details)

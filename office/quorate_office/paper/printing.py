@@ -11,6 +11,8 @@ from typing import NamedTuple
 import jinja2
 from markupsafe import Markup
 
+from quorate_client import Client, Meeting
+from quorate_client.errors import local_error
 from quorate_client.validation import from_microseconds
 from quorate_counting.paper import offered
 from quorate_counting.publishing.numbers import number_format
@@ -23,20 +25,27 @@ from quorate_counting.publishing.secrecy_notices import (
 from quorate_counting.publishing.sentences import Translate, display_names
 from quorate_counting.questions import Question
 from quorate_office.i18n import Edge, translations
+from quorate_office.meetings import weighting
+from quorate_office.meetings.printed_papers import note_printing
+from quorate_office.meetings.votes import is_unopened
 from quorate_office.organisation.settings import Organisation
 from quorate_office.paper import marking
 from quorate_office.paper.marking import Person
 from quorate_office.paper.poll import Poll
 from quorate_office.printing.qr_code import qr_svg
 from quorate_office.printing.templates import grade_names, print_template
+from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_table import format_roll_number
 from quorate_office.roll.languages import language_of
 from quorate_record import anonymity
+from quorate_record.formats.charter import has_tellers
 
 MAX_PAGES = 2000
 """The most ballots or slips in one document."""
 NO_WEIGHT = 0
 """Stands for the weight of a ballot paper that shows none."""
+WRITTEN_WEIGHT = -1
+"""Stands for a weight that the officer writes on the paper when they hand it out."""
 
 
 class Mark(NamedTuple):
@@ -59,11 +68,20 @@ class _PrintedQuestion(NamedTuple):
     withdrawn: Sequence[int]
 
 
+class _Secrecy(NamedTuple):
+    """What limits the secrecy of a secret ballot. All is false for any other."""
+
+    has_key_holder: bool = False
+    has_shares: bool = False
+    counts_by_weight: bool = False
+
+
 class _Paper(NamedTuple):
-    """One ballot paper. `weight` may be `NO_WEIGHT`."""
+    """One ballot paper. `weight` may be `NO_WEIGHT` or `WRITTEN_WEIGHT`."""
 
     poll: Poll
     questions: Sequence[_PrintedQuestion]
+    secrecy: _Secrecy
     weight: int
 
 
@@ -86,8 +104,8 @@ def list_marks(poll: Poll) -> list[Mark]:
 
 
 def rare_weights(poll: Poll, people: Iterable[Person]) -> list[int]:
-    """Return the weights that show the tellers whose paper it is. A roll call shows that anyway."""
-    if poll.definition.roll_call:
+    """Return the weights that show the tellers whose paper it is, if that needs a warning."""
+    if not poll.warns_of_exposure:
         return []
     if poll.parts:
         by_part = marking.by_part(poll, people)
@@ -107,13 +125,53 @@ def ballots_of_parts(
     poll: Poll, organisation: Organisation, wanted: Sequence[tuple[Poll, int]]
 ) -> bytes:
     """Like `ballots`, where each weight comes with one of `Poll.counted_polls`."""
+    if poll.meeting and poll.item and not poll.is_over:
+        note_printing(poll.client, poll.store.folder, poll.meeting, poll.item)
+    return _render("ballots", poll, organisation, papers=_papers(organisation, wanted))
+
+
+def planned_ballots(
+    client: Client, codes: CodeList, organisation: Organisation, meeting: Meeting
+) -> bytes:
+    """Return a ballot paper for each of a meeting's unopened votes. Raises LocalError and Refused.
+
+    Nobody knows yet who will want one, or whose proxy they will hold. So it has no weight.
+    """
+    items = [vote for vote in meeting.votes if is_unopened(vote) and not vote.draft.in_advance]
+    if not items:
+        raise local_error("no vote of this meeting waits to be opened", code="paper-none-planned")
+    polls = [Poll.planned(client, codes, meeting, item) for item in items]
+    wanted = [
+        (poll, WRITTEN_WEIGHT if _shows_weight(poll, meeting) else NO_WEIGHT) for poll in polls
+    ]
+    note_printing(client, codes.store.folder, meeting, *items)
+    papers = _papers(organisation, wanted)
+    return _render("ballots", polls[0], organisation, papers=papers, title=meeting.terms.title)
+
+
+def _shows_weight(poll: Poll, meeting: Meeting) -> bool:
+    return poll.uses_weights and weighting.has_weights(meeting) and not poll.definition.roll_call
+
+
+def _papers(organisation: Organisation, wanted: Sequence[tuple[Poll, int]]) -> list[_Paper]:
     gettext = translations(organisation.language, organisation.conventions).gettext
-    questions = {
-        part.name: [_as_printed(part, question, gettext) for question in part.definition.questions]
-        for part in poll.counted_polls
-    }
-    papers = [_Paper(part, questions[part.name], weight) for part, weight in wanted[:MAX_PAGES]]
-    return _render("ballots", poll, organisation, papers=papers)
+    blank_papers = dict[str, _Paper]()
+    for name, poll in {poll.name: poll for poll, _ in wanted}.items():
+        questions = [_as_printed(poll, question, gettext) for question in poll.definition.questions]
+        blank_papers[name] = _Paper(poll, questions, _secrecy_of(poll), NO_WEIGHT)
+    return [blank_papers[poll.name]._replace(weight=weight) for poll, weight in wanted[:MAX_PAGES]]
+
+
+def _secrecy_of(poll: Poll) -> _Secrecy:
+    if sealed := poll.sealed:
+        return _Secrecy(bool(sealed.key_holder), len(sealed.classes) > 1, sealed.counts_by_weight)
+    if not (poll.meeting and poll.item and poll.item.draft.secret):
+        return _Secrecy()
+    return _Secrecy(  # its sealed definition is made when it opens
+        has_key_holder=not has_tellers(poll.meeting.terms.charter),
+        has_shares=weighting.sorts_by_weight(poll.meeting, poll.item.draft),
+        counts_by_weight=poll.definition.counts_by_weight,
+    )
 
 
 def _as_printed(poll: Poll, question: Question, gettext: Translate) -> _PrintedQuestion:
@@ -169,8 +227,9 @@ def _render(part: str, poll: Poll, organisation: Organisation, **variables: obje
         return poll.unit.format(weight, number_format(gettext).decimal_mark)
 
     page = template(default_language).render(
-        variables,
+        {"title": poll.title} | variables,
         part=part,
+        written_weight=WRITTEN_WEIGHT,
         poll=poll,
         language=default_language,
         organisation=organisation,

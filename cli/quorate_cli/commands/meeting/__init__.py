@@ -14,6 +14,7 @@ from quorate_cli.commands.meeting import (
     records,
     roll_call,
     setup,
+    withdrawals,
 )
 
 _PANELS: Mapping[str, Sequence[Callable[..., None]]] = {
@@ -25,6 +26,7 @@ _PANELS: Mapping[str, Sequence[Callable[..., None]]] = {
         setup.delete,
         agenda.add,
         agenda.reword,
+        withdrawals.withdraw,
         agenda.remove,
         roll_call.roll_call,
         key.key,

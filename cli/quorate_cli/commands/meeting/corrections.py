@@ -19,6 +19,7 @@ from quorate_cli.output import console
 from quorate_cli.output.codes import print_other_codes
 from quorate_cli.output.meetings import member_json
 from quorate_office.meetings import codes as meeting_codes
+from quorate_office.meetings.door import describe_proxies
 from quorate_office.meetings.members import is_guest
 from quorate_office.meetings.refusals import require
 from quorate_office.meetings.votes import opened_vote
@@ -46,6 +47,8 @@ def replace_code(  # noqa: PLR0913 - one argument per option
         directory, [member] = find_members(client, codes, name, [typed], guests=True)
         if email and is_guest(member):
             raise typer.BadParameter("a guest has no e-mail address here; leave out --email")
+        if proxies := describe_proxies(directory, name, member.number):
+            console.print_note(f"{member.display_name}: {proxies}")
         confirm(f"Replace the code of {member.display_name}?", yes=yes)
         meeting = client.get_meeting(name)
         new_code = meeting_codes.replace_code(directory, meeting, member, email=email or "")

@@ -206,6 +206,8 @@ def link(
         directory, [member] = find_members(client, codes, name, [typed], guests=True)
         meeting = client.get_meeting(name)
         letter = door.valid_letter(directory, meeting, member)
+        if proxies := door.describe_proxies(directory, name, member.number):
+            console.print_note(f"{member.display_name}: {proxies}")
         invitation = LetterElection.of_meeting(name, meeting.terms)
     address = organisation_of(codes, url).mailing(invitation).link(letter)
     if settings.json:

@@ -170,6 +170,7 @@ def _record_json(content: Minutes, record: VoteRecord) -> dict[str, object]:
         "instructed": record.instructed or 0,
         "lost_proxies": lost_proxies,
         "earlier_wordings": list(record.earlier),
+        "withdrawn": list(record.withdrawn),
         "amendments": [_amendment_json(amendment) for amendment in amendments],
         "corrected_wordings": list(record.corrected),
         "annulled_hands": record.annulled_hands.as_json() if record.annulled_hands else None,

@@ -20,6 +20,7 @@ from quorate_office.meetings import guards, votes
 from quorate_office.meetings.chair_overview import ChairOverview, read_chair_overview
 from quorate_office.meetings.hands import hands_name, objection_to_hands
 from quorate_office.meetings.overview import Item
+from quorate_office.meetings.withdrawals import candidacies
 from quorate_office.network.lan import lan_url
 from quorate_office.printing.qr_code import qr_svg
 from quorate_office.votes.agenda_numbers import vote_numbers
@@ -94,6 +95,7 @@ class ChairPage(MeetingPage):
     error_text: Callable[[Message], Text]
     hands_name: Callable[[str], str]
     suits_hands: Callable[[MeetingVote], bool]
+    has_candidates: Callable[[MeetingVote], bool]
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -165,6 +167,7 @@ async def chair(ctx: DeskContext) -> Response:
         describe_error=describe_error,
         hands_name=hands_name,
         suits_hands=lambda vote: not objection_to_hands(meeting, vote),
+        has_candidates=lambda vote: bool(candidacies(vote)),
     )
     return show(ctx, page)
 

@@ -45,6 +45,7 @@ class NotesPage(MeetingFormPage):
     vote_field: Callable[[str], str]
     earlier_field: Callable[[str], str]
     corrected_field: Callable[[str], str]
+    withdrawn_field: Callable[[str], str]
 
 
 @desk_page
@@ -165,6 +166,7 @@ async def _show_form(
         vote_field=minutes_notes.vote_field,
         earlier_field=minutes_notes.earlier_field,
         corrected_field=minutes_notes.corrected_field,
+        withdrawn_field=minutes_notes.withdrawn_field,
     )
     return show_form(ctx, page)
 

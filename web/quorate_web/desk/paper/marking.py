@@ -84,11 +84,12 @@ async def page(ctx: DeskContext) -> Response:
     """Show the search, the members who match it, and the answer to the last mark."""
     search = ctx.query("q").strip()[:MAX_SEARCH_CHARS]
     answer_key = ctx.query("answer")
-    just_marked = _newly_marked(ctx.officer_state.of(_UnshownAnswers).get(answer_key, []))
+    answers = ctx.officer_state.of(_UnshownAnswers).get(answer_key, [])
+    marked = [answer.marked for answer in answers if answer.marked]
     is_first_visit = not (search or answer_key)
     overview = await with_whole_poll(
         ctx,
-        lambda poll: read_mark_overview(poll, search, just_marked, is_first_visit=is_first_visit),
+        lambda poll: read_mark_overview(poll, search, marked, is_first_visit=is_first_visit),
     )
     poll = overview.poll
     if not (poll.is_marking or poll.is_over):
@@ -198,7 +199,15 @@ class _MarkRequest:
             label = person.name
             if poll.uses_weights:
                 label += f" ({localizer.format_weight(person.weight, poll.unit.text)})"
-            texts.append(lazy("Hand out one paper for %(name)s", name=label))
+            if person.holder:
+                text = lazy(
+                    "Hand out one paper for %(name)s to their proxy %(holder)s",
+                    name=label,
+                    holder=person.holder,
+                )
+            else:
+                text = lazy("Hand out one paper for %(name)s", name=label)
+            texts.append(text)
         if self._secrecy_warning:
             texts.append(error_text(self._secrecy_warning))
         return back_to(self._ctx, "/meeting", "good", texts, name=poll.election.meeting)

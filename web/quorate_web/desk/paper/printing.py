@@ -4,6 +4,7 @@ from dataclasses import dataclass, replace
 
 from starlette.responses import Response
 
+from quorate_client import Client
 from quorate_office.i18n import LANGUAGES
 from quorate_office.organisation.settings import Organisation
 from quorate_office.paper import Poll, marking, printing
@@ -11,6 +12,7 @@ from quorate_office.paper.marking import Person
 from quorate_office.paper.overviews import PrintOverview, read_print_overview, without_mail
 from quorate_web.desk.documents import document_response
 from quorate_web.desk.mail.mail_state import mailer_for
+from quorate_web.desk.meetings.meeting_request import read_meeting
 from quorate_web.desk.paper.paper_request import (
     MAX_SEARCH_CHARS,
     PollPage,
@@ -105,6 +107,8 @@ def _papers(ctx: DeskContext, poll: Poll) -> list[tuple[Poll, int]]:
                 papers.append((part, person.weight if shows_weight else printing.NO_WEIGHT))
         return papers
     for part in poll.counted_polls:
+        if part.name in weights_by_ballot and ctx.query("weight") == "written":
+            papers.append((part, printing.WRITTEN_WEIGHT))
         for weight in weights_by_ballot.get(part.name, [printing.NO_WEIGHT]):
             if weight == printing.NO_WEIGHT or ctx.query("weight") in {"", str(weight)}:
                 papers.append((part, weight))
@@ -122,6 +126,17 @@ async def ballots(ctx: DeskContext) -> Response:
         return printing.ballots_of_parts(poll, _organisation(ctx), papers)
 
     return document_response(await with_whole_poll(ctx, render))
+
+
+@desk_page
+async def planned(ctx: DeskContext) -> Response:
+    """Print a ballot paper for each of a meeting's votes that has not opened."""
+    meeting = await read_meeting(ctx)
+
+    def render(client: Client) -> bytes:
+        return printing.planned_ballots(client, ctx.desk.codes(), _organisation(ctx), meeting)
+
+    return document_response(await ctx.desk.run(render))
 
 
 @desk_page

@@ -11,6 +11,7 @@ ROUTES = [
     Route("/paper/mark", marking.mark, methods=_POST),
     Route("/paper/print", printing.page),
     Route("/paper/ballots", printing.ballots),
+    Route("/paper/planned", printing.planned),
     Route("/paper/slips", printing.slips),
     Route("/paper/marks", printing.marks),
     Route("/paper/count", counting.page),
