@@ -44,7 +44,7 @@ def in_several_offices(offices: Offices, winners: Offices | None = None) -> dict
 
 def identify(offices: Offices) -> dict[str, str]:
     """Return a key for each name. One person's names have the same key."""
-    keys = {name: _key(name) for names in offices for name in names}
+    keys = {name: spelling_key(name) for names in offices for name in names}
     shared = set[str]()
     for names in offices:
         uses = Counter(keys[name] for name in set(names))
@@ -62,7 +62,7 @@ def _without_remarks(keys: Mapping[str, str], offices: Offices) -> dict[str, str
     for name, key in keys.items():
         bare_name, *remarks = REMARK.split(name, maxsplit=1)
         if remarks and remarks[0] not in _GENERATION:
-            remarked.setdefault(_key(bare_name), set()).add(key)
+            remarked.setdefault(spelling_key(bare_name), set()).add(key)
 
     keys_by_office = [{keys[name] for name in names} for names in offices]
     bare_keys = dict[str, str]()
@@ -73,7 +73,7 @@ def _without_remarks(keys: Mapping[str, str], offices: Offices) -> dict[str, str
     return bare_keys
 
 
-def _key(name: str) -> str:
+def spelling_key(name: str) -> str:
     """Return what the spellings of a name have in common (rule 1)."""
     plain = without_accents(fold(_NUMBER_ON_BALLOT.sub("", name))).replace("'", "")
     words = [word for word in _BETWEEN_WORDS.split(plain) if word and word not in _TITLE]

@@ -22,9 +22,11 @@ from quorate_counting.publishing.corrections import (
     describe_remarks,
 )
 from quorate_counting.publishing.other_rounds import describe_rounds
+from quorate_counting.publishing.parts import Phrasing, label_parts
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.question_wording import wording
 from quorate_counting.publishing.sentences import CountWording, Translate, counts_label, round_step
+from quorate_counting.publishing.several_offices import describe_several_offices
 from quorate_counting.publishing.turnout import describe_counting, describe_turnout
 from quorate_counting.publishing.verdict import brief_verdict, describe_tied_winners
 
@@ -246,6 +248,13 @@ def result_lines(publication: Publication) -> Iterator[str]:
         yield from remarks
     yield ""
     yield from _election_lines(publication)
+
+
+def several_office_lines(publications: Sequence[Publication], set_title: str = "") -> list[str]:
+    """Return the lines on people who have won more than one office, after an empty one."""
+    parts = label_parts(publications, set_title, str)
+    sentences = describe_several_offices(parts, Phrasing(name=str))
+    return ["", *sentences] if sentences else []
 
 
 def _other_round_lines(publication: Publication) -> Iterator[str]:

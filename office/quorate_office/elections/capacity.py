@@ -13,6 +13,7 @@ from quorate_common.sample_members import GROUP, is_practice
 from quorate_counting.definition import Definition
 from quorate_counting.pitfalls import find_pitfalls
 from quorate_counting.rounds import says_runoff
+from quorate_office.elections.candidacies import candidacy_warnings
 from quorate_office.mail.packing import room_to_gain
 from quorate_office.mail.queue import MailQueue
 from quorate_office.nominations.checks import draft_warnings
@@ -27,6 +28,7 @@ from quorate_office.sealed.setups import named_members
 from quorate_office.store.locks import is_shared
 from quorate_office.terms import LACKS_WEIGHTING, lacks_weighting
 from quorate_office.votes.lookup import read_details, under_way
+from quorate_office.votes.seat_names import read_title
 from quorate_proto.signing.electorate import MAX_ENTRIES
 from quorate_record.anonymity import ordinary_weights_warning
 from quorate_record.formats import definition as sealed
@@ -48,6 +50,7 @@ def capacity_warnings(
     """Return the warnings for an election that is not announced yet. `voters` are named ones."""
     warnings = [] if is_sealed else _named_voter_warnings(definition, voters)
     warnings += _address_warnings(voters)
+    warnings += candidacy_warnings(definition.questions)
     with suppress(LocalError):  # a damaged folder is reported where it is needed
         if is_practice(definition.groups):
             return []
@@ -56,7 +59,8 @@ def capacity_warnings(
             return []
         warnings += import_warnings(codes)
         directory = Directory(client, codes)
-        if not says_runoff(definition.title):  # that must have the first round's groups
+        # A run-off, or a new vote on a seat, must have the first vote's groups.
+        if not says_runoff(definition.title) and not read_title(definition.title):
             warnings += left_out_warnings(directory.counts().by_group, definition.groups)
         counts = directory.counts(definition.groups)
         if counts.is_weighted and not is_sealed:  # a secret ballot is refused before it is shown

@@ -39,6 +39,7 @@ from quorate_office.nominations.checks import require_nominees
 from quorate_office.nominations.records import Source, SourceKind, forget_call
 from quorate_office.refusal import Refused
 from quorate_office.results.code_count import begin_count
+from quorate_office.results.seats import note_new_vote
 from quorate_office.results.tellers import register_paper
 from quorate_office.roll import intents, named_voters
 from quorate_office.roll.credentials import CodeList, codes_in
@@ -270,7 +271,9 @@ def announce(  # noqa: PLR0913 - a draft, and what its electorate needs
 
     is_draft_gone = result.outcome in {ActionOutcome.DRAFT_NOT_FOUND, ActionOutcome.NAME_TAKEN}
     if is_draft_gone and election_or_empty(client, name).definition_hash == seen:
-        return _DONE
+        result = _DONE
+    if result.outcome == ActionOutcome.DONE:
+        note_new_vote(client, _folder_of(codes), name)
     return result
 
 

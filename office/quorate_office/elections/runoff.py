@@ -87,9 +87,19 @@ def plan_runoff(  # noqa: PLR0913 - what an officer may choose
         # An election without a title of its own passes none on, if its name will do in English.
         needs_title = first.title != publication.name or language != SOURCE_LANGUAGE
         title = Wording(language).plain("runoff.title", title=first.title) if needs_title else name
-    questions = runoff_questions(publication.counted)
+    definition = replace(first, title=title, questions=runoff_questions(publication.counted))
+    return plan_further_vote(name, definition, ends, sealed)
+
+
+def plan_further_vote(
+    name: str, definition: Definition, ends: datetime, sealed: SealedElection | None
+) -> WrittenElection:
+    """Return a vote that follows another, and opens when it is announced. Raises LocalError.
+
+    `definition` is the first vote's, with a new title and new questions.
+    """
     ends_us = validation.timestamp(ends, "ends").ToMicroseconds()
-    definition = replace(first, title=title, questions=questions, opens_us=0, ends_us=ends_us)
+    definition = replace(definition, opens_us=0, ends_us=ends_us)
     terms = None
     if sealed is not None:
         definition = _with_sealed_settings(replace(definition, title=name), sealed.definition)

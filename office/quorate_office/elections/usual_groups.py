@@ -1,8 +1,8 @@
 """The groups with which a new election or meeting begins: those of the last one.
 
 A group that is new since then is left out, like one that was left out on purpose. So a form that
-uses this must name the groups that it leaves out. A run-off or a repeat sets no precedent: it has
-the groups of an earlier election, which may be one district.
+uses this must name the groups that it leaves out. A run-off, a repeat or a new vote on a seat sets
+no precedent: it has the groups of an earlier election, which may be one district.
 """
 
 from collections.abc import Collection, Sequence
@@ -12,6 +12,7 @@ from quorate_client import Client, ElectionState
 from quorate_common.sample_members import is_practice
 from quorate_counting.rounds import MAX_GAP_US, is_named_after
 from quorate_office.votes.lookup import as_votes
+from quorate_office.votes.seat_names import read_name
 from quorate_proto.v1.election_pb2 import Election
 
 _MAX_COMPARED = 10
@@ -65,6 +66,7 @@ def _is_precedent(election: Election) -> bool:
         bool(election.definition_hash or election.sealed)
         and not election.named_voters
         and not election.meeting
+        and not read_name(election.name)
         and not is_practice(election.groups)
         and election.state != ElectionState.ANNULLED
     )

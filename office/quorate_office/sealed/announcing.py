@@ -30,6 +30,7 @@ from quorate_counting.definition import ELECTION_CODES, LASTING_CODES
 from quorate_counting.display import quoted
 from quorate_office.network.lan import require_https
 from quorate_office.results.code_count import begin_count
+from quorate_office.results.seats import note_new_vote
 from quorate_office.roll import intents
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates import writing
@@ -117,6 +118,7 @@ def announce(  # noqa: PLR0913 - the officer's answers
     # Codes may have been replaced since an earlier attempt wrote the electorate.
     if was_begun and definition.codes == LASTING_CODES:
         follow_roll(client, setup.codes())
+    note_new_vote(client, setup.file.parent, definition.title)
     return Announcement(result, definition, await_signatures(client, definition))
 
 

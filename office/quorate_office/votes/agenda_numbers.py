@@ -3,7 +3,7 @@
 Rule 1. The invitation's votes, and those that are added at the end, count from 1.
 Rule 2. A vote that is inserted later has the number before it and a letter. Its name ends in both.
 Rule 3. A run-off, a repeat, or a show of hands in place of a vote gets the next letter that is free
-        for that vote's number, in the order in which they are held.
+        for that vote's number, in the order in which they are held. So does a new vote on a seat.
 Rule 4. An item without a vote is numbered like a vote.
 Rule 5. An amendment stands before its motion, since it is voted on first, and has that motion's
         number and a letter. Its name begins with the motion's, and ends in the letter.
@@ -19,7 +19,7 @@ from quorate_client import Meeting, MeetingVote
 
 _INSERTED = re.compile(r"-[0-9a-f]{6}-([0-9]+[a-z]+)")
 _AMENDMENT = re.compile(r"(?P<motion>.+)-[0-9a-f]{6}-amendment-(?P<letter>[a-z]+)")
-_FOLLOW_UP = re.compile(r"(?:-(?:runoff|repeat|hands)){1,100}$")
+_FOLLOW_UP = re.compile(r"(?:-(?:runoff|repeat|hands|refill(?:-[0-9]+){1,2})){1,100}$")
 
 
 def vote_numbers(meeting: Meeting) -> dict[str, str]:

@@ -103,7 +103,7 @@ def result(  # noqa: PLR0913 - as many ways to write it
         if form in _BALLOT_FORMATS:
             content = _ballots(client, publications, form, question)
         elif form in {Format.TABLE, Format.JSON} and _may_see_names(settings, publications[0]):
-            content = _with_names(client, publications[0], form)
+            content = _with_names(client, vote, publications[0], form)
         elif form is Format.TABLE:
             content = _tables(client, vote, publications)
         else:
@@ -152,15 +152,24 @@ def _tables(client: Client, vote: Vote, publications: Sequence[Publication]) -> 
         if part.annulled_because:
             lines = [f"{part.name}: annulled: {part.annulled_because}"]
             lines += annulled_count_lines(client.get_results(part.name))
-            tables.append("".join(f"{visible(line)}\n" for line in lines).encode())
-    return b"\n".join(tables)
+            tables.append(_encoded(lines))
+    return b"\n".join(tables) + _encoded(_office_lines(vote, publications))
+
+
+def _office_lines(vote: Vote, publications: Sequence[Publication]) -> list[str]:
+    from quorate_cli.output.results import several_office_lines  # noqa: PLC0415 - as `_table`
+
+    return several_office_lines(publications, vote.title if vote.is_set else "")
+
+
+def _encoded(lines: Iterable[str]) -> bytes:
+    return "".join(f"{visible(line)}\n" for line in lines).encode()
 
 
 def _table(publication: Publication, further_lines: Iterable[str] = ()) -> bytes:
     from quorate_cli.output.results import result_lines  # noqa: PLC0415 - scripts need no table
 
-    lines = [*result_lines(publication), *further_lines]
-    return "".join(f"{visible(line)}\n" for line in lines).encode()
+    return _encoded([*result_lines(publication), *further_lines])
 
 
 def _may_see_names(settings: Settings, publication: Publication) -> bool:
@@ -171,7 +180,7 @@ def _may_see_names(settings: Settings, publication: Publication) -> bool:
     return settings.profile().has_officer_key()
 
 
-def _with_names(client: Client, publication: Publication, form: Format) -> bytes:
+def _with_names(client: Client, vote: Vote, publication: Publication, form: Format) -> bytes:
     """Return the table or the JSON of a roll call, with who voted how."""
     from quorate_cli.output import roll_call as output  # noqa: PLC0415 - few results need these
     from quorate_office.results.login_ids import LoginIdFinder  # noqa: PLC0415
@@ -181,7 +190,8 @@ def _with_names(client: Client, publication: Publication, form: Format) -> bytes
     if roll_call is None:
         raise rejected("ELECTION_ANNULLED")  # since its result was read
     if form is Format.TABLE:
-        return _table(publication, output.roll_call_lines(roll_call, publication))
+        names = output.roll_call_lines(roll_call, publication)
+        return _table(publication, [*names, *_office_lines(vote, [publication])])
     document = json.loads(write_json(publication))
     document["roll_call"] = output.roll_call_json(roll_call, publication)
     return (json.dumps(document, indent=2) + "\n").encode()

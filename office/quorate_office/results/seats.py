@@ -1,0 +1,242 @@
+"""The seats that a result has filled, the new votes on them, and the remarks that name those.
+
+Rule 1. A new vote never replaces a result. Once it is announced, the first result gets a remark
+        that names it. So does the new vote before it, if the winner of that has declined too.
+Rule 2. The remark follows from the new vote's name alone (see `votes.seat_names`). So every way of
+        announcing adds it, and any officer can add it after an interruption.
+"""
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from quorate_client import ActionOutcome, ActionResult, Client
+from quorate_counting.people import listed_question, winners_of
+from quorate_counting.publishing.publication import Publication
+from quorate_counting.questions import Question
+from quorate_office.i18n import SOURCE_LANGUAGE, translations
+from quorate_office.results.fetching import find_publication
+from quorate_office.results.rounds import with_later_rounds
+from quorate_office.votes.lookup import look_up, look_up_or_none
+from quorate_office.votes.seat_names import read_name, read_title
+from quorate_office.votes.vote import Vote
+from quorate_proto.signing.electorate import MAX_NOTICE_BYTES
+from quorate_proto.v1.election_pb2 import Election
+
+_MAX_QUOTED_BYTES = 64
+"""For a name and an office, so that a remark has room for the new vote's title."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Holding:
+    """One vote on a seat: the first, or a new one that is not annulled.
+
+    Attributes:
+        winner: who won this seat, also in a run-off. Empty if nobody has.
+        others: who won the other seats of its question.
+        losers: the listed candidates who neither won nor withdrew.
+        written_in: the other losers.
+    """
+
+    vote: Vote
+    is_counted: bool = True
+    winner: str = ""
+    others: Sequence[str] = ()
+    losers: Sequence[str] = ()
+    written_in: Sequence[str] = ()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Seat:
+    """A seat that somebody has won.
+
+    Attributes:
+        number: see rule 1 of `votes.seat_names`.
+        question: as the first vote asked it.
+        groups: those whose members vote on it.
+        holdings: the first vote, and then the new ones.
+        attempts: the number of the last new vote, even if that is annulled.
+    """
+
+    number: int
+    question: Question
+    groups: tuple[str, ...]
+    holdings: Sequence[Holding]
+    attempts: int = 0
+
+    @property
+    def first(self) -> Vote:
+        """The first vote. In a set, that is one part."""
+        return self.holdings[0].vote
+
+    @property
+    def winners(self) -> list[str]:
+        """Everybody who has won it. Only the last may still hold it."""
+        return [holding.winner for holding in self.holdings if holding.winner]
+
+    @property
+    def under_way(self) -> Vote | None:
+        """The new vote that has no result yet."""
+        last = self.holdings[-1]
+        return None if last.is_counted else last.vote
+
+    @property
+    def noted(self) -> list[Vote]:
+        """The results that get a remark on its next new vote (rule 1)."""
+        won = [holding.vote for holding in self.holdings[1:] if holding.winner]
+        return [self.first, *won[-1:]]
+
+    def as_before(self, index: int) -> "Seat":
+        """Return the seat as it was before one of its `holdings`."""
+        return replace(self, holdings=self.holdings[:index])
+
+    @property
+    def unnoted(self) -> list[tuple[Election, str]]:
+        """Each result that lacks the remark on a new vote, with that remark."""
+        missing = list[tuple[Election, str]]()
+        for index, holding in enumerate(self.holdings[1:], 1):
+            before = self.as_before(index)
+            title = _cut(holding.vote.title, MAX_NOTICE_BYTES // 2)
+            names_it = re.compile(rf"{re.escape(title)}(?![0-9]| \()")  # seat 1 is not seat 12
+            for part in (part for vote in before.noted for part in vote.standing):
+                if not any(names_it.search(remark.text) for remark in part.corrections.remarks):
+                    missing.append((part, _word_remark(before, holding.vote.title, title)))
+        return missing
+
+
+def read_seats(
+    client: Client,
+    folder: Path,
+    vote: Vote,
+    publications: Mapping[str, Publication | None] | None = None,
+) -> list[Seat]:
+    """Return the seats of a vote's parts, as far as they have results. Raises LocalError.
+
+    A new vote has one seat: the first vote's that it is about. `publications` has the parts'
+    results by name, if the caller has read them with their run-offs.
+    """
+    if (new_vote := read_name(vote.name)) and (first := look_up_or_none(client, new_vote.first)):
+        own = (new_vote.first, new_vote.seat)
+        seats = read_seats(client, folder, first)
+        return [seat for seat in seats if (seat.first.name, seat.number) == own]
+
+    seats = []
+    for part in vote.parts:
+        publication = publications[part.name] if publications else _read_result(client, part.name)
+        if publication is not None:
+            seats += _won_seats(_with_title(Vote.of_election(part), publication), publication)
+    if not seats:
+        return []
+    new_votes = _list_new_votes(client)
+    return [
+        _with_new_votes(client, seat, new_votes.get((seat.first.name, seat.number), {}))
+        for seat in seats
+    ]
+
+
+def note_new_vote(client: Client, folder: Path, name: str) -> ActionResult:
+    """Add the missing remarks on an announced vote, if that is a new vote on a seat."""
+    result = ActionResult(ActionOutcome.DONE)
+    if not read_name(name):
+        return result
+    for seat in read_seats(client, folder, look_up(client, name)):
+        for part, remark in seat.unnoted:
+            result = client.add_remark(part.name, remark)
+            if result.outcome != ActionOutcome.DONE:
+                return result
+    return result
+
+
+def _read_result(client: Client, name: str) -> Publication | None:
+    publication = find_publication(client, name)
+    return None if publication is None else with_later_rounds(client, publication)
+
+
+def _with_title(vote: Vote, publication: Publication) -> Vote:
+    """Return the vote with the title that members see, which a meeting's secret vote lacks."""
+    return replace(vote, title=publication.title)
+
+
+def _won_seats(vote: Vote, publication: Publication) -> Iterator[Seat]:
+    seats_before = 0
+    for index, question in enumerate(publication.definition.questions):
+        for number, holding in enumerate(_holdings(vote, publication, index), seats_before + 1):
+            if holding.winner:
+                yield Seat(number=number, question=question, groups=vote.groups, holdings=[holding])
+        seats_before += _seats_of(question)
+
+
+def _seats_of(question: Question) -> int:
+    return 0 if question.counting_method.is_motion else question.seats
+
+
+def _holdings(vote: Vote, publication: Publication, index: int) -> list[Holding]:
+    """Return a holding for each winner of a question, or else one without a winner."""
+    question, result = publication.counted[index]
+    winners = winners_of(question, result)
+    for runoff in publication.later_rounds:
+        for later_question, later_result in (
+            runoff.publication.counted if runoff.publication else ()
+        ):
+            if later_question.id == question.id:
+                winners += winners_of(later_question, later_result)
+
+    standing = [choice for choice in question.candidates if choice not in result.withdrawn]
+    losers = [question.choices[choice] for choice in standing]
+    losers = [name for name in losers if name not in winners]
+    listed = listed_question(question, result).choices
+    shared = Holding(
+        vote=vote,
+        losers=[name for name in losers if name in listed],
+        written_in=[name for name in losers if name not in listed],
+    )
+    return [
+        replace(shared, winner=winner, others=[name for name in winners if name != winner])
+        for winner in winners or [""]
+    ]
+
+
+def _list_new_votes(client: Client) -> dict[tuple[str, int], dict[int, Election]]:
+    """Return all new votes: by the first vote's name and the seat, and then by their attempt."""
+    new_votes = dict[tuple[str, int], dict[int, Election]]()
+    for election in client.list_elections(page_size=1000, past_decisions=False):
+        if new_vote := read_name(election.name):
+            new_votes.setdefault((new_vote.first, new_vote.seat), {})[new_vote.attempt] = election
+    return new_votes
+
+
+def _with_new_votes(client: Client, seat: Seat, by_attempt: Mapping[int, Election]) -> Seat:
+    holdings = list(seat.holdings)
+    for attempt in sorted(by_attempt):
+        if by_attempt[attempt].annulled_because:
+            continue
+        vote = look_up(client, by_attempt[attempt].name)  # a list has no remarks
+        if publication := _read_result(client, vote.name):
+            holdings.append(_holdings(_with_title(vote, publication), publication, 0)[0])
+            continue
+        if vote.meeting and (item := client.get_meeting(vote.meeting).vote(vote.name)):
+            vote = replace(vote, title=item.draft.title)
+        holdings.append(Holding(vote=vote, is_counted=False))
+    return replace(seat, holdings=holdings, attempts=max(by_attempt, default=0))
+
+
+def _word_remark(seat: Seat, whole_title: str, title: str) -> str:
+    new_vote = read_title(whole_title)
+    gettext = translations(new_vote.language if new_vote else SOURCE_LANGUAGE).gettext
+    remark = gettext(
+        "{name} does not take the seat in “{office}”. It is filled again in the vote “{title}”."
+    ).format(
+        name=_cut(seat.winners[-1], _MAX_QUOTED_BYTES),
+        office=_cut(seat.question.text, _MAX_QUOTED_BYTES),
+        title=title,
+    )
+    return _cut(remark, MAX_NOTICE_BYTES)
+
+
+def _cut(text: str, most_bytes: int) -> str:
+    """Return a text on one line, with an ellipsis in place of what exceeds `most_bytes`."""
+    line = " ".join(text.split()).encode()
+    if len(line) <= most_bytes:
+        return line.decode()
+    return line[: most_bytes - len("…".encode())].decode(errors="ignore") + "…"
