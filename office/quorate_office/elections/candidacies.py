@@ -1,6 +1,6 @@
 """Points out, before voting opens, the people who stand in several questions."""
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 
 from quorate_client import Meeting
 from quorate_common.messages import Message
@@ -17,26 +17,30 @@ Slate = tuple[str, Sequence[str]]
 def candidacy_warnings(questions: Sequence[Question]) -> list[Message]:
     """Return the warning for an election or a set, if it needs one."""
     # The districts of a set often have one text, so the number tells them apart.
-    return warn_of_slates(
-        [_slate(str(number), question) for number, question in enumerate(questions, 1)]
-    )
+    slates = [_slate(str(number), question) for number, question in enumerate(questions, 1)]
+    return _warn(slates, set(range(len(slates))))
 
 
-def meeting_candidacy_warnings(meeting: Meeting) -> list[Message]:
-    """Return the warning for a meeting's agenda, without its run-offs and repeats."""
+def meeting_candidacy_warnings(meeting: Meeting, vote: str = "") -> list[Message]:
+    """Return the warning for a meeting's agenda, or for the candidates in one `vote` of it."""
     numbers = vote_numbers(meeting)
     slates = list[Slate]()
-    for item in main_items(meeting):
-        slates += [_slate(numbers[item.name], question) for question in item.draft.questions]
-    return warn_of_slates(slates)
+    concerned = set[int]()
+    for item in main_items(meeting):  # a run-off or a repeat is for the same office
+        for question in item.draft.questions:
+            if vote in {"", item.name}:
+                concerned.add(len(slates))
+            slates.append(_slate(numbers[item.name], question))
+    return _warn(slates, concerned)
 
 
-def warn_of_slates(slates: Sequence[Slate]) -> list[Message]:
-    """Return one warning for all who stand for several of these offices, or none."""
+def _warn(slates: Sequence[Slate], concerned: Collection[int]) -> list[Message]:
+    """Return one warning for all who stand for several offices, and for a `concerned` one."""
     entries = list[str]()
     for name, indexes in in_several_offices([names for _, names in slates]).items():
-        labels = ", ".join(slates[index][0] for index in indexes)
-        entries.append(f"{name} ({labels})")
+        if any(index in concerned for index in indexes):
+            labels = ", ".join(slates[index][0] for index in indexes)
+            entries.append(f"{name} ({labels})")
     if not entries:
         return []
     people = "; ".join(entries)

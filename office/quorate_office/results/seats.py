@@ -175,10 +175,8 @@ def _holdings(vote: Vote, publication: Publication, index: int) -> list[Holding]
     """Return a holding for each winner of a question, or else one without a winner."""
     question, result = publication.counted[index]
     winners = winners_of(question, result)
-    for runoff in publication.later_rounds:
-        for later_question, later_result in (
-            runoff.publication.counted if runoff.publication else ()
-        ):
+    for runoff in filter(None, (later.publication for later in publication.later_rounds)):
+        for later_question, later_result in runoff.counted:
             if later_question.id == question.id:
                 winners += winners_of(later_question, later_result)
 

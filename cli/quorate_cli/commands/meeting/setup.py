@@ -29,6 +29,7 @@ from quorate_cli.output.meetings import (
 from quorate_cli.output.widths import truncate
 from quorate_client import Meeting, MeetingVote
 from quorate_counting.publishing.rule_wording import describe_reading, describe_vote_limits
+from quorate_office.elections.candidacies import meeting_candidacy_warnings
 from quorate_office.meetings.chairing import delete_meeting
 from quorate_office.meetings.file_import import find_meeting, save_meeting
 from quorate_office.meetings.meeting_toml import EXAMPLE, read_meeting_file
@@ -77,6 +78,7 @@ def create(
             client, member_list, written, replaces=replace, is_correction=meaning.is_correction
         )
         meeting = client.get_meeting(written.name)
+        warnings = [*warnings, *meeting_candidacy_warnings(meeting)]
         print_vote_warnings(client, meeting, warnings, *(vote.name for vote in meeting.votes))
         warn_of_untold_changes(client, codes, meeting.name)
     meaning.report()
