@@ -87,7 +87,8 @@ WITHOUT_VERB = {
         /draft/discard /districts/discard /districts/finish /sealed/discard /decision/change
         /review /cast /meeting/delete /meeting/vote/delete /meeting/vote/keep /meeting/rehearse
         election:create election:drafts election:thaw mail:notice
-        meeting:add meeting:reword meeting:remove meeting:roll-call meeting:delete
+        /meeting/withdraw /paper/planned
+        meeting:add meeting:reword meeting:remove meeting:roll-call meeting:delete meeting:withdraw
     """,
     "They act on a mailing, whatever the vote": """
         /mail/bounces /mail/dismiss /mail/pause /mail/resend /mail/retry /mail/schedule

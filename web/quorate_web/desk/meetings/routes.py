@@ -15,6 +15,7 @@ from quorate_web.desk.meetings import (
     minutes,
     proxies,
     proxy_requests,
+    withdrawals,
 )
 
 _POST = ["POST"]
@@ -32,6 +33,7 @@ ROUTES = [
     Route("/meeting/vote", meeting_votes.save, methods=_POST),
     Route("/meeting/vote/delete", meeting_votes.delete, methods=_POST),
     Route("/meeting/vote/keep", amendments.keep, methods=_POST),
+    *withdrawals.ROUTES,
     Route("/meeting", chair.chair),
     Route("/meeting/projector", chair.projector),
     Route("/meeting/begin", chair_actions.begin, methods=_POST),
