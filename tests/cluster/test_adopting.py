@@ -57,7 +57,8 @@ def officer(club):
 
 def test_a_moved_server_is_upgraded_and_needs_its_laptop_no_more(club, officer):
     assert club.version().startswith("0.4.0")
-    club.console(f"cd quorate; {commands('Take over older servers')}", club.network.desk)
+    adopt = commands("Hand the servers to `quorate server`")
+    club.console(f"cd quorate; {adopt}", club.network.desk)
     club.network.desk.run("rm -r quorate-elections")
     assert not club.version().startswith("0.4.0")
     officer.sign_in()

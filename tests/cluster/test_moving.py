@@ -14,7 +14,7 @@ import pytest
 
 from support.hosts.machines import network
 from support.hosts.rented import AT_DESK, RECOVERY, Rented
-from support.hosts.servers import PATIENCE_S, SITE, HostedOfficer, commands, why_not
+from support.hosts.servers import PATIENCE_S, ROOT, SITE, HostedOfficer, commands, why_not
 from support.nodes.cluster import eventually
 from support.services import public_ca
 from support.services.mail_server import MailServer, text_of
@@ -336,11 +336,12 @@ def test_the_playbooks_and_a_takeover_keep_the_servers_data(
 ) -> None:
     words = club.words
     club.raise_version()
-    upgrade = commands("Upgrade the server").splitlines()[-1]
-    renew = commands("Renew the certificates").strip()
+    changelog = (ROOT / "CHANGELOG.md").read_text()
+    upgrade, renew = re.findall(r"(?m)^ansible-playbook -i ~/quorate-elections/.*", changelog)
     password = f'--become-password-file - <<<"{SUDO_PASSWORD}"'
     club.run(f"{upgrade} {password}\n{renew} -e force=true {password}")
-    club.run(f'{commands("Take over older servers").strip()} <<<"{SUDO_PASSWORD}"')
+    adopt = commands("Hand the servers to `quorate server`").strip()
+    club.run(f'{adopt} <<<"{SUDO_PASSWORD}"')
     assert club.words == words
     officer.sign_in()
     assert "Outing" in officer.open("/")

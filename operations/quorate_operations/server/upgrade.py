@@ -24,7 +24,7 @@ def check_upgradable(servers: Installation) -> None:
     if servers.versions and not servers.is_single and _minor_version(oldest) < _OLDEST_PEER:
         raise LocalError(
             f"several servers cannot go from {oldest} to {new_version} in one step. First upgrade"
-            " them to 0.7, one release at a time, as docs/operations/upgrading.md describes;"
+            " them to 0.7, one release at a time, as CHANGELOG.md describes;"
             " nothing was changed"
         )
 

@@ -84,7 +84,7 @@
     msg: >-
       This machine has Quorate {{ machine.release }}.
       {{ 'Run upgrade.yml first.' if groups.quorate | length == 1
-         else 'First upgrade it to 0.7, one release at a time, as docs/operations/upgrading.md describes.' }}
+         else 'First upgrade it to 0.7, one release at a time, as CHANGELOG.md describes.' }}
       Nothing was changed.
   when: >-
     machine.release != '' and machine.release is version('0.7', '<')
