@@ -272,7 +272,7 @@ def decision(club: Club) -> None:
     desk.press("form[action='/roll/set/create'] button")
     for director in BY_MAIL[:7]:
         page.check(f"[name=member][value='{director}']")
-    desk.press("form[action='/roll/set/add'] button")
+    desk.press("form[action='/roll/set/add'] .buttons button")
     desk.open("/decision/new")
     _fill(page, {"wording": "We buy a second-hand dinghy for at most 2,000 euros."})
     save(page, "desk-decision", HEADER, ".measure")

@@ -72,7 +72,7 @@ class Committees(MemberSets):
                 return None
             [(count,)] = database.execute("SELECT count(*) FROM member_sets")
             if count >= MAX_SETS:
-                problem = f"there can be at most {MAX_SETS} sets; delete one first"
+                problem = f"there can be at most {MAX_SETS} committees; delete one first"
                 raise local_error(problem, code="sets-too-many", most=MAX_SETS)
             row = (secrets.token_hex(_ID_BYTES), name)
             database.execute("INSERT INTO member_sets VALUES (?, ?)", row)
@@ -87,7 +87,7 @@ class Committees(MemberSets):
 
         def update(database: sqlite3.Connection) -> _Row | None:
             if self._id_of(name) not in {"", set_id}:
-                problem = f"there is a set named {name} already; choose another name"
+                problem = f"there is a committee named {name} already; choose another name"
                 raise local_error(problem, code="set-name-taken", name=name)
             former = self._name(set_id)
             database.execute("UPDATE member_sets SET name = ? WHERE id = ?", (name, set_id))
@@ -116,7 +116,7 @@ class Committees(MemberSets):
             present = {seat.login for seat in self._seats(set_id)}
             joiners = [member for member in members if member.login_id not in present]
             if len(present) + len(joiners) > MAX_SET_MEMBERS:
-                problem = f"a set has at most {MAX_SET_MEMBERS} members; use a group for more"
+                problem = f"a committee has at most {MAX_SET_MEMBERS} members; use a group for more"
                 raise local_error(problem, code="set-too-large", most=MAX_SET_MEMBERS)
             for member in joiners:
                 row = (set_id, member.login_id, member.number)
@@ -235,5 +235,6 @@ def _checked_name(typed: str) -> str:
         problem = f"enter one line of text, with at most {MAX_SET_NAME_CHARS} characters"
         raise local_error(problem, code="setting-not-a-line", most=MAX_SET_NAME_CHARS)
     if not fold(name):
-        raise local_error("enter a name for the set, such as Board", code="set-name-missing")
+        problem = "enter a name for the committee, such as Board"
+        raise local_error(problem, code="set-name-missing")
     return name

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from starlette.responses import Response
 
-from quorate_office.committees.membership import MAX_SET_NAME_CHARS, Committees
+from quorate_office.committees.membership import MAX_SET_MEMBERS, MAX_SET_NAME_CHARS, Committees
 from quorate_office.mail.committee_notices import MAIL_PREFIX
 from quorate_office.mail.singles import SingleMail, read_single_mail
 from quorate_office.roll.directory import Directory, Found, Member
@@ -38,6 +38,8 @@ class SetPage(Page):
     member_set: MemberSet
     others: TablePage[Member]
     """The members who match the search, and are not in the set."""
+    ticked: Sequence[Member]
+    """Those whom the officer had ticked before this search, and has not added yet."""
     max_name_chars: int = MAX_SET_NAME_CHARS
 
 
@@ -73,7 +75,12 @@ def _read_page(ctx: DeskContext, directory: Directory) -> SetPage:
             limit=limit,
         )
 
-    return SetPage(member_set=member_set, others=fetch_page(ctx, fetch))
+    ticked = list[Member]()
+    for login in dict.fromkeys(ctx.request.query_params.getlist("member")[:MAX_SET_MEMBERS]):
+        member = directory.get(login)
+        if member is not None and member.number not in numbers:
+            ticked.append(member)
+    return SetPage(member_set=member_set, others=fetch_page(ctx, fetch), ticked=ticked)
 
 
 @desk_page
