@@ -16,7 +16,7 @@ from quorate_counting.questions import (
     check_weighting,
     check_write_in_count,
 )
-from quorate_counting.rules import Quorum
+from quorate_counting.rules import Quorum, Recusal
 from quorate_counting.shares import WeightUnit
 
 # The versions of definitions. A definition has the lowest one that can express it.
@@ -184,6 +184,11 @@ class Definition:
     def is_decision(self) -> bool:
         """Whether it belongs in the register of decisions, as a roll call among named voters."""
         return self.named_voters and self.roll_call
+
+    @property
+    def recusal(self) -> Recusal | None:
+        """The size of its committee and of its electorate, if directors are left out."""
+        return Recusal.of(self.questions[0].id)
 
     def has_electorate(self, *, sealed: bool) -> bool:
         """Return whether the election has its own list of voters.

@@ -21,6 +21,7 @@ MAX_NUMBER = 2**53 - 1
 """The largest integer that is interoperable in JSON."""
 _FRACTION = re.compile(r"([0-9]{1,6}) ?/ ?([0-9]{1,6})")
 _RATIO = re.compile(r"([1-9][0-9]{0,2}):([1-9][0-9]{0,2})")
+_RECUSAL_ID = re.compile(r"([1-9][0-9]{0,3})-of-([1-9][0-9]{0,3})-directors")
 _COMPARISONS = ("at_least", "more_than")
 
 Base = Literal["yes+no", "yes+no+invalid", "ballots", "present", "entitled"]
@@ -211,6 +212,46 @@ class Quorum:
         if counts not in ("ballots", "present", "represented"):
             raise QuestionError('quorum.counts: must be "ballots", "present" or "represented"')
         return cls(threshold, by, counts)
+
+
+class Recusal(NamedTuple):
+    """Only `voters` of a committee's `size` members decide a motion. The others have a conflict.
+
+    No count depends on it, since the voters are the whole electorate. The motion's id states it.
+    So it is signed, every reader of the result has it, and no erasure changes it.
+    """
+
+    voters: int
+    size: int
+
+    @classmethod
+    def of(cls, question_id: str) -> "Recusal | None":
+        """Return the recusal that a question's id states, if any."""
+        match = _RECUSAL_ID.fullmatch(question_id)
+        if match is None:
+            return None
+        recusal = cls(int(match[1]), int(match[2]))
+        return recusal if recusal.is_allowed else None
+
+    @property
+    def question_id(self) -> str:
+        """The id that `of` reads."""
+        return f"{self.voters}-of-{self.size}-directors"
+
+    @property
+    def left_out(self) -> int:
+        """The number of members with a conflict."""
+        return self.size - self.voters
+
+    @property
+    def is_allowed(self) -> bool:
+        """Whether it leaves out fewer than half, so that the others can be a majority of all."""
+        return 0 < self.left_out < self.voters
+
+    @property
+    def majority_of_all(self) -> Majority:
+        """The share of the voters that is more than half of the whole committee."""
+        return Majority(Threshold(MORE_THAN_HALF.needed(self.size), self.voters), "entitled")
 
 
 def read_ratio(value: object, name: str) -> tuple[int, int]:

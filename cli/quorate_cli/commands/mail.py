@@ -483,6 +483,8 @@ def send(  # noqa: PLR0913 - the options
             confirm("Send?", yes=yes)
         with _sending(settings, plan) as show_progress:
             report = mailer.send(client, request, wait=wait, progress=show_progress)
+        if plan.audience.election.decision:  # those whom it leaves out get single mails
+            send_now(client, mailer, request.election)
     _print_report(mailer, plan, report, document, as_json=settings.json)
 
 

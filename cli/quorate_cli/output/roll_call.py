@@ -44,8 +44,7 @@ def roll_call_json(roll_call: RollCall, publication: Publication) -> dict[str, o
     """Return the voters with their answers in words, by question id."""
     voters = [
         {
-            "login_id": None if entry.is_erased else entry.login_id,
-            "display_name": None if entry.is_erased else entry.display_name,
+            **_name_json(entry),
             "weight": None if entry.is_erased else entry.weight,
             "voted": entry.answers is not None,
             "on_paper": entry.on_paper,
@@ -53,7 +52,16 @@ def roll_call_json(roll_call: RollCall, publication: Publication) -> dict[str, o
         }
         for entry in roll_call.entries
     ]
-    return {"deleted": roll_call.is_deleted, "voters": voters}
+    document: dict[str, object] = {"deleted": roll_call.is_deleted, "voters": voters}
+    if publication.definition.recusal:
+        document["left_out"] = [_name_json(entry) for entry in roll_call.left_out]
+    return document
+
+
+def _name_json(entry: Entry) -> dict[str, str | None]:
+    if entry.is_erased:
+        return {"login_id": None, "display_name": None}
+    return {"login_id": entry.login_id, "display_name": entry.display_name}
 
 
 def _answers_json(

@@ -22,7 +22,7 @@ from quorate_counting.publishing.desk_facts import DeskFacts, Invitations
 from quorate_counting.publishing.parts import Part, Phrasing, count_members, merge_sentences
 from quorate_counting.publishing.publication import Corrections, PaperCount, Publication
 from quorate_counting.publishing.sentences import Translate, decimal
-from quorate_counting.publishing.turnout import describe_paper
+from quorate_counting.publishing.turnout import describe_all_voted, describe_paper
 from quorate_counting.rules import Headcount
 
 _NEVER_COUNTED = frozenset({NoCount.NO_DESK, NoCount.OWN_COMPUTER})
@@ -85,7 +85,8 @@ def describe_conduct(
         is_meeting = len(parts) > 1 and not is_set
         return merge_sentences(sentences, gettext, total=0 if is_meeting else len(labelled))
 
-    invitations = _describe_invitations(facts, phrasing)
+    has_recusal = any(publication.definition.recusal for publication in publications)
+    invitations = _describe_invitations(facts, phrasing, has_recusal=has_recusal)
     has_uninvited = facts.invitations is not None and facts.invitations.neither > 0
     grave = [invitations] if has_uninvited else []
     grave += _describe_codes(facts, phrasing)
@@ -110,7 +111,7 @@ def describe_conduct(
     return Conduct(gettext("How the vote was run"), grave, other, caveats)
 
 
-def _describe_invitations(facts: DeskFacts, phrasing: Phrasing) -> str:
+def _describe_invitations(facts: DeskFacts, phrasing: Phrasing, *, has_recusal: bool) -> str:
     gettext = phrasing.gettext
     if not facts.is_from_desk:
         return gettext(
@@ -118,10 +119,12 @@ def _describe_invitations(facts: DeskFacts, phrasing: Phrasing) -> str:
         )
     if facts.invitations is None:
         return gettext("The officers' desk does not know how many members were invited.")
-    return " ".join(_count_invitations(facts.invitations, phrasing))
+    return " ".join(_count_invitations(facts.invitations, phrasing, has_recusal=has_recusal))
 
 
-def _count_invitations(invitations: Invitations, phrasing: Phrasing) -> Iterator[str]:
+def _count_invitations(
+    invitations: Invitations, phrasing: Phrasing, *, has_recusal: bool
+) -> Iterator[str]:
     gettext = phrasing.gettext
     figures = {
         "mailed": decimal(invitations.mailed, 0, gettext),
@@ -138,6 +141,10 @@ def _count_invitations(invitations: Invitations, phrasing: Phrasing) -> Iterator
         )
     elif invitations.exported:
         sentence = gettext("The officers' desk does not know whether every member was invited.")
+    elif has_recusal:
+        sentence = gettext(
+            "The officers' desk reports that the directors without a conflict were invited."
+        )
     yield sentence.format(**figures)
     if invitations.mailed or invitations.printed:
         yield gettext("By e-mail: {mailed}. By printed letter: {printed}.").format(**figures)
@@ -223,7 +230,7 @@ def _describe_events(publication: Publication, phrasing: Phrasing) -> Iterator[s
     )
     yield from _only(publication, events, phrasing)
     if publication.all_voted:
-        yield phrasing.gettext("Voting closed when everybody had voted.")
+        yield describe_all_voted(publication, phrasing.gettext)
     yield from publication.irregularities
 
 

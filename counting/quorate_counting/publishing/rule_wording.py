@@ -12,7 +12,7 @@ from typing import NamedTuple
 from quorate_counting.answer_words import readings
 from quorate_counting.publishing.sentences import Translate, format_weight, untranslated
 from quorate_counting.questions import Question
-from quorate_counting.rules import Base, Headcount, Majority, Quorum, Threshold
+from quorate_counting.rules import Base, Headcount, Majority, Quorum, Recusal, Threshold
 
 _ = untranslated
 _FRACTIONS = {
@@ -281,6 +281,9 @@ def describe_majority_share(
     question: Question, majority: Majority, gettext: Translate, *, short: bool = False
 ) -> str:
     """Return a majority with its base: "more than half of the valid ballots"."""
+    recusal = Recusal.of(question.id)
+    if recusal and majority == recusal.majority_of_all:
+        return gettext("more than half of the votes of all {} directors").format(recusal.size)
     return describe_with_base(
         question, majority.of, share(majority.threshold, gettext, short=short), gettext
     )
@@ -288,6 +291,8 @@ def describe_majority_share(
 
 def describe_with_base(question: Question, base: Base, amount: str, gettext: Translate) -> str:
     """Return an amount with its base, in the words for this kind of question."""
+    if base == "entitled" and Recusal.of(question.id):
+        return gettext("{} of the votes of the directors without a conflict").format(amount)
     bases = _BASES_OF_YES_VOTES if question.counting_method.yes_or_no else _BASES_OF_CANDIDATES
     return gettext(bases[base]).format(amount)
 

@@ -35,7 +35,10 @@ def _describe_participation(publication: Publication, gettext: Translate) -> Ite
             percentage(part, whole, quorums, gettext),
         )
 
-    if publication.has_heads:
+    if definition.recusal:
+        sentence = gettext("{} of the {} directors without a conflict voted.")
+        yield sentence.format(voted, electorate.voters)
+    elif publication.has_heads:
         yield fill_in(gettext("{} of {} voters voted ({})."), voted, electorate.voters)
     if publication.has_weights and weight is not None and electorate.weight:
         sentence = gettext("By weight, that is {} of {} ({}).")
@@ -65,8 +68,15 @@ def describe_counting(publication: Publication, gettext: Translate = untranslate
         else:
             sentences.append(gettext("This was a roll call: each name stands beside its vote."))
     if publication.all_voted:
-        sentences.append(gettext("Voting closed when everybody had voted."))
+        sentences.append(describe_all_voted(publication, gettext))
     return sentences
+
+
+def describe_all_voted(publication: Publication, gettext: Translate) -> str:
+    """Return that the last voter's ballot has closed the election."""
+    if publication.definition.recusal:
+        return gettext("Voting closed when the last director without a conflict had voted.")
+    return gettext("Voting closed when everybody had voted.")
 
 
 def describe_paper(paper: PaperCount, gettext: Translate = untranslated) -> Iterator[str]:

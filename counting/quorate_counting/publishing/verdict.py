@@ -29,7 +29,7 @@ from quorate_counting.publishing.sentences import (
 from quorate_counting.publishing.write_in_wording import describe_write_ins, warn_of_review
 from quorate_counting.questions import NO, YES, Question
 from quorate_counting.result import Attendance, Result
-from quorate_counting.rules import Majority, Quorum
+from quorate_counting.rules import Majority, Quorum, Recusal
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,7 +66,7 @@ def verdict(words: CountWording) -> Verdict:
         reasons = [*quorum_reasons(words), *_describe_withdrawals(words), *_describe_doubts(words)]
         return Verdict(headline, tuple(reasons))
     if result.decision == "undecided":
-        reasons = [*_describe_doubts(words), *_describe_withdrawals(words), *quorum_reasons(words)]
+        reasons = [*grounds(words), *_describe_withdrawals(words), *quorum_reasons(words)]
         return Verdict(headline, tuple(reasons))
 
     if misplaced(words.question):  # in the headline, since lists of votes show nothing else
@@ -115,9 +115,10 @@ def grounds(words: CountWording) -> list[str]:
     if words.result.decision == "no-quorum":
         return list(quorum_reasons(words))
     if words.result.decision == "undecided":
-        return list(_describe_doubts(words))
+        return [*_describe_recusal(words), *_describe_doubts(words)]
     describe_majorities = _describe_both_majorities if words.result.heads else _describe_majority
     return [
+        *_describe_recusal(words),
         *_describe_weighting(words),
         *describe_majorities(words),
         *_describe_motion_tie(words),
@@ -247,6 +248,23 @@ def _phrase_attendance_quorum(
     return _QuorumTemplates([heads, attendance], [weight, attendance])
 
 
+def _describe_recusal(words: CountWording) -> Iterator[str]:
+    """Yield how many of a committee have voted, if some were left out. Each has one vote."""
+    recusal = Recusal.of(words.question.id)
+    if recusal is None:
+        return
+    result = words.result
+    gettext = words.gettext
+    voted = result.valid + result.blank + result.void
+    yield gettext("{voted} of {size} directors took part.").format(voted=voted, size=recusal.size)
+    if recusal.left_out == 1:
+        yield gettext("1 was left out because of a conflict of interest.")
+    else:
+        yield gettext("{} were left out because of a conflict of interest.").format(
+            recusal.left_out
+        )
+
+
 def _describe_weighting(words: CountWording) -> Iterator[str]:
     """Yield the note that a motion's headline has weights, unless the headline says so itself.
 
@@ -293,10 +311,13 @@ def _describe_majority(words: CountWording) -> Iterator[str]:
     majority = question.required_majority
     if majority is None:
         return
+    is_motion = question.counting_method.is_motion
+    # A majority of a whole committee is not one of the count's base, which lacks those left out.
+    omits_base = is_motion and (majority.of == "yes+no" or Recusal.of(question.id) is not None)
     sentence = gettext("{share} were needed, that is {needed} of {base}.")
     if not result.needed:
         sentence = gettext("Each candidate needed {share}.")
-    elif not result.base or (question.counting_method.is_motion and majority.of == "yes+no"):
+    elif not result.base or omits_base:
         sentence = gettext("{share} were needed, that is {needed}.")
     yield capitalized(
         sentence.format(

@@ -78,6 +78,11 @@ _LOST = {
             code="lost-sets",
         ),
     ),
+    "left_out": Message(
+        "the names of directors who were left out of decisions may be missing; roll calls show "
+        "them as erased, and they get no result",
+        code="lost-left-out",
+    ),
     "mail_automatic": Message(
         "the results of open decisions may not be mailed by themselves; send them from their pages",
         code="lost-automatic-mail",

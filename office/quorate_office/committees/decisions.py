@@ -8,7 +8,8 @@ Rule 2. The election's name follows from what the officer has entered. So a form
 Rule 3. The mail is stored before the election is announced; see `mail.automatic`.
 """
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta, tzinfo
 from hashlib import sha256
 from itertools import count
@@ -17,8 +18,11 @@ from typing import NamedTuple
 from quorate_client import ActionOutcome, ActionResult, ElectionState, LocalError, WrittenElection
 from quorate_common.messages import Message, message_of
 from quorate_office.committees.membership import Committees
+from quorate_office.committees.recusals import Seats, divide, with_recusal
 from quorate_office.election_toml import ElectionFileError, Table, parse_draft_table
 from quorate_office.elections import drafting
+from quorate_office.i18n import translations
+from quorate_office.letters.recusals import with_recusal_note
 from quorate_office.mail.automatic import Period, schedule_mail
 from quorate_office.mail.mailer import Mailer
 from quorate_office.organisation.mail_account import SettingError, checking, parse_email
@@ -53,11 +57,13 @@ class Choices(NamedTuple):
 
 
 class Proposal(NamedTuple):
-    """All that the officer enters."""
+    """All that the officer enters. `left_out` has login ids, and `reason` says why."""
 
     wording: str
     description: str
     choices: Choices
+    left_out: Collection[str] = ()
+    reason: str = ""
 
 
 class DecisionPlan(NamedTuple):
@@ -70,6 +76,7 @@ class DecisionPlan(NamedTuple):
 
     written: WrittenElection
     member_set: MemberSet
+    seats: Seats
     choices: Choices
     period: Period
     is_opened: bool
@@ -130,13 +137,16 @@ def plan_decision(
     with checking("set"):
         member_set = MemberSets(directory).get(choices.set_id)
     _require_reachable(member_set)
-    written = _write_election(name or _free_name(directory, proposal), proposal, member_set)
+    proposal = proposal._replace(reason=" ".join(proposal.reason.split()))
+    seats = divide(member_set, proposal.left_out, proposal.reason)
+    name = name or _free_name(directory, proposal)
+    written = _write_election(name, proposal, seats, mailer.organisation.language)
     with checking("ends"):
         drafting.require_future_end(client, written.definition)
     with checking("wording"):
         is_opened = drafting.progress(client, written).is_announced
     period = Period(client.cluster_clock().timestamp(), choices.ends.timestamp())
-    return DecisionPlan(written, member_set, choices, period, is_opened)
+    return DecisionPlan(written, member_set, seats, choices, period, is_opened)
 
 
 def open_decision(directory: Directory, plan: DecisionPlan) -> ActionResult:
@@ -200,12 +210,13 @@ def _names_for(proposal: Proposal) -> Iterator[str]:
     # Anybody may learn a name. The set's random id keeps them from testing guesses of the wording.
     set_id, rule, ends = proposal.choices
     entered = (proposal.wording, proposal.description, set_id, rule, ends.timestamp())
+    conflict = (sorted(proposal.left_out), proposal.reason)
     for attempt in count():
-        digest = sha256(repr((entered, attempt)).encode()).hexdigest()
+        digest = sha256(repr((entered, conflict, attempt)).encode()).hexdigest()
         yield f"decision-{digest[:_NAME_DIGITS]}"
 
 
-def _write_election(name: str, proposal: Proposal, member_set: MemberSet) -> WrittenElection:
+def _write_election(name: str, proposal: Proposal, seats: Seats, language: str) -> WrittenElection:
     """Return the election that a file with the three settings would give."""
     choices = proposal.choices
     if not proposal.wording.strip():
@@ -219,7 +230,7 @@ def _write_election(name: str, proposal: Proposal, member_set: MemberSet) -> Wri
     table: Table = {
         "name": name,
         "title": _title_of(proposal.wording),
-        "voters": [{"login": member.login_id} for member in member_set.members],
+        "voters": [{"login": member.login_id} for member in seats.voters],
         "ends": choices.ends.isoformat(),
         "sealed": False,
         "roll_call": True,
@@ -228,13 +239,21 @@ def _write_election(name: str, proposal: Proposal, member_set: MemberSet) -> Wri
         "officers_see_voters": True,
         "questions": [motion],
     }
-    if proposal.description:
-        table["description"] = proposal.description
+    description = proposal.description
+    recusal = seats.recusal
+    if recusal:
+        gettext = translations(language).gettext
+        description = with_recusal_note(description, recusal, proposal.reason, gettext)
+    if description:
+        table["description"] = description
     try:
-        return with_usual_access(parse_draft_table(table))
+        written = with_usual_access(parse_draft_table(table))
     except ElectionFileError as error:
         field = _FIELD_AT.get(str(error.place[0]), "wording") if error.place else "wording"
         raise SettingError(field, message_of(error)) from None
+    if recusal is None:
+        return written
+    return replace(written, definition=with_recusal(written.definition, recusal))
 
 
 def _title_of(wording: str) -> str:

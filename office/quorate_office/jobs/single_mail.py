@@ -11,7 +11,7 @@ from pathlib import Path
 
 from quorate_client import Client
 from quorate_office import sharing
-from quorate_office.jobs import committees, nominations, proxies, proxy_holders, relay
+from quorate_office.jobs import committees, left_out, nominations, proxies, proxy_holders, relay
 from quorate_office.jobs.runner import Runner
 from quorate_office.mail import Batch, Mailer
 from quorate_office.mail.deliveries import SingleKind
@@ -33,6 +33,7 @@ SOURCES: Mapping[SingleKind, Callable[[Client, Mailer, str], Source]] = {
     SingleKind.PROXY_HOLDER: proxy_holders.holder_mails,
     SingleKind.COMMITTEE_LEFT: partial(committees.notice_mails, SingleKind.COMMITTEE_LEFT),
     SingleKind.COMMITTEE_ADDRESS: partial(committees.notice_mails, SingleKind.COMMITTEE_ADDRESS),
+    SingleKind.LEFT_OUT: left_out.director_mails,
     SingleKind.TRUSTEE_TURN: relay.trustee_mails,
     SingleKind.OFFICER_TURN: relay.officer_mails,
 }

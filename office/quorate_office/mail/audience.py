@@ -232,7 +232,7 @@ def _voting_subject(client: Client, vote: Vote, kind: Kind) -> Audience:
     )
     if vote.kind == VoteKind.DECISION:
         definition = read_details(client, vote, vote.leading).definition
-        subject = replace(subject, wording=_whole_wording(definition), decision=vote.leading)
+        subject = replace(subject, wording=whole_wording(definition), decision=vote.leading)
     if kind == Kind.CORRECTION:
         definition = read_details(client, vote, vote.leading).definition
         corrected = _with_corrections(described, vote, definition)
@@ -242,7 +242,7 @@ def _voting_subject(client: Client, vote: Vote, kind: Kind) -> Audience:
     return subject
 
 
-def _whole_wording(definition: Definition) -> list[str]:
+def whole_wording(definition: Definition) -> list[str]:
     """Return each question with its description, and then the election's description."""
     paragraphs: list[str] = []
     for question in definition.questions:

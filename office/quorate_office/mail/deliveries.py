@@ -47,6 +47,8 @@ class SingleKind(StrEnum):
     COMMITTEE_LEFT = "committee-left"
     COMMITTEE_ADDRESS = "committee-address"
     """It goes to the former address of a committee's member."""
+    LEFT_OUT = "left-out"
+    """It goes to a director whom a decision leaves out, in place of a mail to its voters."""
     TRUSTEE_TURN = "trustee-turn"
     OFFICER_TURN = "officer-turn"
     """It tells the officer that the trustees wait for them."""
@@ -62,6 +64,7 @@ class SingleKind(StrEnum):
             SingleKind.PROXY_HOLDER,
             SingleKind.COMMITTEE_LEFT,
             SingleKind.COMMITTEE_ADDRESS,
+            SingleKind.LEFT_OUT,
         }
 
 

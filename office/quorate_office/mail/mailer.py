@@ -36,6 +36,7 @@ from quorate_office.mail.audience import (
 from quorate_office.mail.automatic import follow_invitation
 from quorate_office.mail.carrier import Carrier
 from quorate_office.mail.compose import Composer, Words
+from quorate_office.mail.deliveries import SingleKind
 from quorate_office.mail.entries import address_book
 from quorate_office.mail.interruptions import Precedence, VotingWatch
 from quorate_office.mail.ledger import (
@@ -46,6 +47,7 @@ from quorate_office.mail.ledger import (
     PausedError,
     only_sender,
 )
+from quorate_office.mail.left_out import mails_to_left_out
 from quorate_office.mail.message import Mail, logo_part
 from quorate_office.mail.outbox import Outbox
 from quorate_office.mail.pacing import Pacer, estimate_s, for_mailings
@@ -55,6 +57,7 @@ from quorate_office.mail.queue import PENDING, Delivery, Kind, MailQueue, State
 from quorate_office.mail.reminders import Reminders
 from quorate_office.mail.runs import Runs
 from quorate_office.mail.sending import Ending, Progress, SendLoop
+from quorate_office.mail.singles import post
 from quorate_office.mail.tracking import Tracking
 from quorate_office.mail.writer import Writer
 from quorate_office.organisation.mail_account import MailAccount
@@ -231,6 +234,10 @@ class Mailer(Carrier, Reminders, Tracking):
             ballot_wording=subject.wording,
             ballots_left=subject.ballots_left,
         )
+
+    def subject(self, client: Client, name: str, kind: Kind) -> Audience:
+        """Return what a mail is about, for `composer`. Raises NotFound too."""
+        return self._subject(client, Request(name, kind)).audience
 
     def check_account(self, plan: Plan) -> None:
         """Raise LocalError if the plan needs a mail account, and none is set up."""
@@ -534,6 +541,7 @@ class Mailer(Carrier, Reminders, Tracking):
         plan = self._plan(queue, request, audience, batch)
         if request.words is not None:
             queue.set_words(name, kind, request.words.subject, request.words.text)
+        to_left_out = [] if plan.batch else mails_to_left_out(book.directory, audience, kind)
 
         def begin() -> None:
             runs.begin(run)
@@ -541,6 +549,7 @@ class Mailer(Carrier, Reminders, Tracking):
                 runs.join_new_batch(name, kind)
                 if kind == Kind.INVITATION and audience.decision is not None:
                     follow_invitation(queue.store, audience.decision, now)
+                post(queue, name, SingleKind.LEFT_OUT, to_left_out)
             runs.set_problem(name, kind, "")
 
         saved_batch = queue.save(

@@ -41,7 +41,7 @@ class LoginIdFinder:
 
     def __init__(self, client: Client, codes: CodeList | None) -> None:
         self._client = client
-        self._codes = codes
+        self.codes = codes
         self._is_shared = dict[str, bool]()  # by login id
 
     @classmethod
@@ -75,7 +75,7 @@ class LoginIdFinder:
 
     @cached_property
     def _members(self) -> list[tuple[str, str]]:
-        directory = Directory(self._client, self._codes)
+        directory = Directory(self._client, self.codes)
         sql = "SELECT login, display_name FROM members WHERE +list = ?"
         rows = directory.store.query(sql, (directory.list,))
         return [(login, name) for login, name in rows]

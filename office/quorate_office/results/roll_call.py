@@ -15,9 +15,12 @@ from quorate_counting.answers import Answer
 from quorate_counting.display import isolated
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sentences import Translate, untranslated
+from quorate_counting.rules import Recusal
 from quorate_office.results.accepted_names import accepted_names
 from quorate_office.results.answer_lines import AnswerLine, answer_line
 from quorate_office.results.login_ids import LoginIdFinder
+from quorate_office.roll.electorates.secret import find_secret
+from quorate_office.roll.left_out import read_left_out
 from quorate_proto.signing.encoding import from_json
 from quorate_proto.signing.folding import fold
 from quorate_proto.v1.election_pb2 import Election
@@ -52,11 +55,13 @@ class RollCall:
     Attributes:
         is_deleted: the names were deleted with the ballots, so there are no entries.
         accepted: the names that a review has accepted for the spellings of write-ins.
+        left_out: the directors with a conflict. Only the store of the officers knows them.
     """
 
     entries: tuple[Entry, ...] = ()
     is_deleted: bool = False
     accepted: Accepted = field(default_factory=dict[str, dict[str, str]])
+    left_out: tuple[Entry, ...] = ()
 
     @property
     def absent(self) -> list[Entry]:
@@ -70,7 +75,10 @@ class RollCall:
         gettext: Translate = untranslated,
         quote: Translate = isolated,
     ) -> list[tuple[str, list[Entry]]]:
-        """Return each answer to a question in words, with who gave it. "Did not vote" is last."""
+        """Return each answer to a question in words, with who gave it.
+
+        Those who did not vote follow, and then those who were left out.
+        """
         question = publication.definition.questions[question_index]
         name_by_spelling = self.accepted.get(question.id)
         voters = defaultdict[AnswerLine, list[Entry]](list)
@@ -78,7 +86,10 @@ class RollCall:
             answer = None if entry.answers is None else entry.answers[question_index]
             line = answer_line(question, answer, name_by_spelling, gettext, quote)
             voters[line].append(entry)
-        return [(line.label, voters[line]) for line in sorted(voters)]
+        lines = [(line.label, voters[line]) for line in sorted(voters)]
+        if self.left_out:
+            lines.append((gettext("Left out for a conflict of interest"), list(self.left_out)))
+        return lines
 
 
 def read_roll_call(
@@ -102,9 +113,7 @@ def read_roll_call(
         for voter in client.list_entries(election.electorate):
             entries.append(_entry(voter, votes.pop(voter.number, None)))
     finder = finder or LoginIdFinder(client, None)
-    shown = finder.find([(entry.login_id, entry.display_name) for entry in entries])
-    entries = [entry._replace(shown_login_id=shown.get(entry.login_id, "")) for entry in entries]
-    entries.sort(key=lambda entry: (fold(entry.display_name), entry.login_id))
+    entries = _by_name(entries, finder)
 
     if len(entries) < election.turnout.eligible or votes:
         if client.get_election(name, as_officer=True).HasField("delete_time"):
@@ -112,9 +121,31 @@ def read_roll_call(
         # No list has the entry of an erased member.
         entries += [_entry(None, vote) for vote in votes.values()]
         entries += [_entry(None, None)] * (election.turnout.eligible - len(entries))
+    if recusal := details.definition.recusal:
+        return RollCall(tuple(entries), left_out=_read_left_out(election, recusal, finder))
     if not any(question.write_ins for question in details.definition.questions):
         return RollCall(tuple(entries))
     return RollCall(tuple(entries), accepted=accepted_names(client.read_audit_log(), name))
+
+
+def _by_name(entries: Sequence[Entry], finder: LoginIdFinder) -> list[Entry]:
+    """Return the entries in order, with their login ids where a name could mislead."""
+    shown = finder.find([(entry.login_id, entry.display_name) for entry in entries])
+    completed = [entry._replace(shown_login_id=shown.get(entry.login_id, "")) for entry in entries]
+    return sorted(completed, key=lambda entry: (fold(entry.display_name), entry.login_id))
+
+
+def _read_left_out(
+    election: Election, recusal: Recusal, finder: LoginIdFinder
+) -> tuple[Entry, ...]:
+    """Return those left out, or nobody if the decision was opened in another folder."""
+    codes = finder.codes
+    if codes is None or find_secret(codes, election.electorate) is None:
+        return ()
+    names = read_left_out(codes.store, election.electorate)
+    entries = [Entry(login, name, weight=1, answers=None) for login, name in names.items()]
+    erased = [_entry(None, None)] * (recusal.left_out - len(entries))
+    return (*_by_name(entries, finder), *erased)
 
 
 def _has_roll_call(election: Election) -> bool:

@@ -8,7 +8,7 @@ Rule 2. A set has its members by roll number, which a new name or group does not
 from collections.abc import Collection, Mapping, Sequence
 from typing import NamedTuple
 
-from quorate_client import ActionOutcome
+from quorate_client import ActionOutcome, LocalError
 from quorate_client.errors import local_error
 from quorate_common.data_format import DataFormat
 from quorate_office.roll.directory import Directory, Member
@@ -41,6 +41,18 @@ class MemberSets:
         """Return one set."""
         return MemberSet(set_id, self._name(set_id), self._members(set_id))
 
+    def find(self, name: str) -> MemberSet:
+        """Return the set with this name, whatever its case and accents."""
+        member_sets = self.all()
+        for member_set in member_sets:
+            if fold(member_set.name) == fold(name):
+                return member_set
+        names = ", ".join(member_set.name for member_set in member_sets) or "none"
+        raise LocalError(
+            f"there is no committee named {name} (there are: {names}); make it at the desk, under "
+            "Members, Boards and committees"
+        )
+
     def log_decision(
         self, draft: str, electorate_id: bytes, logins: Collection[str], committee: str
     ) -> None:
@@ -65,7 +77,9 @@ class MemberSets:
     def _name(self, set_id: str) -> str:
         rows = self._store.query("SELECT name FROM member_sets WHERE id = ?", (set_id,))
         if not rows:
-            raise local_error("this set does not exist; choose another one", code="set-unknown")
+            raise local_error(
+                "this committee does not exist; choose another one", code="set-unknown"
+            )
         return str(rows[0][0])
 
     def _members(self, set_id: str) -> list[Member]:

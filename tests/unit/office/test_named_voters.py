@@ -129,7 +129,7 @@ def test_deleted_set_cannot_be_chosen(member_sets):
     [board] = member_sets.all()
     assert member_sets.get(board.id) == board
     member_sets.delete(board.id)
-    with pytest.raises(LocalError, match="this set does not exist"):
+    with pytest.raises(LocalError, match="this committee does not exist"):
         member_sets.get(board.id)
 
 
@@ -149,7 +149,7 @@ def test_set_can_be_changed_before_an_upgrade_has_enabled_format_10(directory, m
 
 def test_two_sets_cannot_have_one_name(member_sets):
     set_id = member_sets.create("Auditors")
-    with pytest.raises(LocalError, match="there is a set named BOARD already"):
+    with pytest.raises(LocalError, match="there is a committee named BOARD already"):
         member_sets.rename(set_id, "BOARD")
     member_sets.rename(set_id, "AUDITORS")
     assert member_sets.get(set_id).name == "AUDITORS"

@@ -15,6 +15,7 @@ app = GroupTable(
         "result": Subcommand("result", "result"),
         "certificate": Subcommand("certificate", "certificate"),
         "create": Subcommand("create", "create"),
+        "decide": Subcommand("decide", "decide"),
         "draft": Subcommand("drafts", "draft"),
         "drafts": Subcommand("drafts", "drafts"),
         "announce": Subcommand("drafts", "announce"),

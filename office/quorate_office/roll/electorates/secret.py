@@ -89,13 +89,14 @@ def note_announced(codes: CodeList, electorate_id: bytes) -> None:
 
 
 def delete_secrets(codes: CodeList, ids: Iterable[bytes]) -> None:
-    """Delete these electorates' secrets, and the notes of their replaced codes."""
+    """Delete these electorates' secrets, the notes of replaced codes, and who was left out."""
     rows = [(electorate_id,) for electorate_id in stored_ids(codes).keys() & set(ids)]
 
     def delete() -> None:
         with codes.store.transaction() as database:
             database.executemany("DELETE FROM electorates WHERE id = ?", rows)
             database.executemany("DELETE FROM misdirected WHERE electorate = ?", rows)
+            database.executemany("DELETE FROM left_out WHERE electorate = ?", rows)
 
     if rows:
         retrying(delete)

@@ -43,4 +43,18 @@ LAST_DECISION = Table(
 )
 """The choices with which the form for the next decision begins."""
 
-TABLES = (MEMBER_SETS, SET_MEMBERS, SET_ADDRESSES, LAST_DECISION)
+LEFT_OUT = Table(
+    "left_out",
+    Holds.PERSONAL,
+    """
+    CREATE TABLE left_out (
+        electorate BLOB NOT NULL, login TEXT NOT NULL, display_name TEXT NOT NULL,
+        PRIMARY KEY (electorate, login)
+    );
+    """,
+    person="login",
+    key=("electorate", "login"),
+)
+"""The directors whom each decision leaves out; see `roll.left_out`."""
+
+TABLES = (MEMBER_SETS, SET_MEMBERS, SET_ADDRESSES, LAST_DECISION, LEFT_OUT)

@@ -10,6 +10,7 @@ from starlette.responses import Response
 from quorate_client import ActionResult
 from quorate_office.committees import decisions
 from quorate_office.committees.decisions import Choices, DecisionPlan, Proposal
+from quorate_office.committees.recusals import MAX_REASON_CHARS
 from quorate_office.organisation.mail_account import SettingError
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.member_sets import MemberSet, MemberSets
@@ -23,7 +24,7 @@ from quorate_web.server.i18n import Text
 from quorate_web.server.page import Page
 from quorate_web.server.request import redirect
 
-_FIELDS = ("wording", "description", "set", "rule", "ends")
+_FIELDS = ("wording", "description", "set", "rule", "ends", "reason")
 _SETTINGS_PATHS = {"mail": "/settings/mail", "site": "/settings"}
 """The page on which each missing setting is entered."""
 
@@ -47,6 +48,7 @@ class DecisionFormPage(Page):
     member_sets: Sequence[MemberSet]
     missing_setting: MissingSetting | None
     zone: str
+    max_reason_chars: int = MAX_REASON_CHARS
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -130,7 +132,13 @@ async def _plan(ctx: DeskContext, name: str = "") -> DecisionPlan:
     """Check the submitted form. Raises FormError."""
     form = ctx.form
     choices = Choices(form.value("set"), form.value("rule"), form.timestamp("ends", ctx.zone))
-    proposal = Proposal(form.paragraphs("wording"), form.paragraphs("description"), choices)
+    proposal = Proposal(
+        wording=form.paragraphs("wording"),
+        description=form.paragraphs("description"),
+        choices=choices,
+        left_out=frozenset(ctx.filled.get("left_out", ())),
+        reason=form.value("reason"),
+    )
 
     def plan(directory: Directory) -> DecisionPlan:
         return decisions.plan_decision(directory, mailer_for(ctx.desk), proposal, name)
@@ -143,6 +151,7 @@ async def _plan(ctx: DeskContext, name: str = "") -> DecisionPlan:
 
 def _show_plan(ctx: DeskContext, plan: DecisionPlan, *, has_changed: bool = False) -> Response:
     carried = {field: [ctx.form.value(field)] for field in _FIELDS}
+    carried["left_out"] = [member.login_id for member in plan.seats.left_out]
     carried |= {"name": [plan.written.name], "voters": [plan.voters_digest]}
     mailer = mailer_for(ctx.desk)
     page = DecisionCheckPage(

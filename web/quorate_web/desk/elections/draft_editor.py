@@ -24,6 +24,7 @@ from quorate_client import (
     WrittenElection,
 )
 from quorate_counting.definition import LASTING_CODES
+from quorate_office.committees.recusals import for_whole_committee, whole_committee
 from quorate_office.election_toml import USUAL_PAPER_DAYS, Table, write_attachments
 from quorate_office.elections import draft_places, drafting, set_drafts
 from quorate_office.elections.refusals import EndPassedError
@@ -182,8 +183,12 @@ async def _fields_of_election(ctx: DeskContext, name: str) -> FormFields:
     copy = await ctx.desk.run(partial(set_drafts.copy_vote, folder=ctx.desk.folder, vote=vote))
     terms = None if copy.sealed is None else with_proposed_complaints(copy.sealed, copy.definition)
     statements = await long_statements(ctx, copy.definition)
-    filled = fields_of(name, copy.definition, ctx.zone, terms, statements)
-    return await _with_voters_of(ctx, vote.leading, with_question_groups(filled, copy))
+    filled = fields_of(name, for_whole_committee(copy.definition), ctx.zone, terms, statements)
+    filled = with_question_groups(filled, copy)
+    if not copy.definition.recusal:
+        return await _with_voters_of(ctx, vote.leading, filled)
+    logins = await ctx.desk.members(lambda directory: whole_committee(directory, vote.leading))
+    return await _with_voters(ctx, logins, filled)
 
 
 async def _with_voters_of(ctx: DeskContext, election: Election, filled: FormFields) -> FormFields:
