@@ -9,6 +9,8 @@ Rule 2. A change of an electorate is logged once the cluster has made it.
 Rule 3. A mail is in the queue alone while it can still come back. It is logged in the transaction
         that takes it out of there: see `keep_mailed`.
 Rule 4. Nothing here tells who has voted, or how.
+Rule 5. A meeting's notice may *enclose* the code of an election. That code has gone out if the
+        meeting's has, and no sooner than it was enclosed.
 
 Everything raises LocalError.
 """
@@ -39,6 +41,7 @@ NO_CODE = bytes(ID_BYTES)
 """In place of a code's id: the entry was blocked, or has left its meeting."""
 _ISSUED = Struct(f"{ID_BYTES}s{ID_BYTES}s")  # a member's id, and their code's
 _SENT = Struct(f">{ID_BYTES}sI")  # a code's id, and the Unix time
+_ENCLOSED = Struct(f">{ID_BYTES}s{ID_BYTES}sI")  # the meeting's code, the election's, the time
 _ROW_BYTES = 7800
 """Whole entries of either kind. A shared store pads a record to a power of two, here 8 KiB."""
 _CODE_HASH = re.compile(f"[0-9a-f]{{{2 * ID_BYTES}}}")
@@ -46,6 +49,7 @@ _IN_LIST = "IN (SELECT value FROM json_each(?))"
 _BATCHES = f"SELECT id, election FROM mail_batches WHERE kind IN {KINDS_WITH_CODE}"
 _IS_SENT = f"category = {CATEGORY_OF['sent']}"
 _ISSUED_EVENT = "issued"
+_ENCLOSED_EVENT = "with "  # followed by the meeting's name
 
 
 class Channel(StrEnum):
@@ -143,6 +147,19 @@ def log_sent_ids(store: Store, name: str, channel: Channel, code_ids: Iterable[b
     retrying(partial(_log_first_times, store, name, channel, sent_at))
 
 
+def log_enclosed(
+    store: Store, election: str, meeting: str, code_ids: Iterable[tuple[bytes, bytes]]
+) -> None:
+    """Log pairs of a meeting's code and the election's code that goes out with it (rule 5)."""
+    event = _ENCLOSED_EVENT + meeting
+    now_s = int(time.time())
+    with store.transaction():
+        logged = _ENCLOSED.iter_unpack(_read_entries(store, election, event))
+        new_pairs = set(code_ids) - {(outer, enclosed) for outer, enclosed, _ in logged}
+        entries = b"".join(_ENCLOSED.pack(*pair, now_s) for pair in sorted(new_pairs))
+        _append(store, election, event, entries)
+
+
 def log_sign_in(store: Store, electorate_ids: Iterable[bytes]) -> None:
     """Log that members get their links by signing in too. It does not say who did (rule 4)."""
     update = "UPDATE code_logs SET has_sign_in = 1 WHERE electorate = ?"
@@ -228,12 +245,33 @@ def with_code(issues: Iterable[Issue]) -> dict[bytes, bytes]:
     return {member: code for member, code in latest.items() if code != NO_CODE}
 
 
+def enclosing_meeting(store: Store, election: str) -> str:
+    """Return the name of the meeting whose notice has enclosed an election's codes, or ""."""
+    select = "SELECT event FROM code_log_rows WHERE subject = ? AND event GLOB ? LIMIT 1"
+    for (event,) in store.query(select, (election, f"{_ENCLOSED_EVENT}*")):
+        return str(event).removeprefix(_ENCLOSED_EVENT)
+    return ""
+
+
+def _sent_enclosed(store: Store, election: str, channel: Channel) -> Iterator[tuple[bytes, int]]:
+    """Yield the id and the Unix time of each code that has gone out by rule 5."""
+    meeting = enclosing_meeting(store, election)
+    if not meeting:
+        return
+    sent_at = read_sent(store, [meeting], channel)
+    entries = _read_entries(store, election, _ENCLOSED_EVENT + meeting)
+    for outer, enclosed, time_s in _ENCLOSED.iter_unpack(entries):
+        if outer in sent_at:
+            yield enclosed, max(sent_at[outer], time_s)
+
+
 def read_sent(store: Store, names: Sequence[str], channel: Channel) -> dict[bytes, int]:
     """Return the Unix time at which each code first went out under these names, by its id."""
     sent_at = dict[bytes, int]()
     with store.reading():
         for name in names:
             keep_earliest(sent_at, _SENT.iter_unpack(_read_entries(store, name, channel)))
+            keep_earliest(sent_at, _sent_enclosed(store, name, channel))
         if channel == Channel.MAILED:
             rows = store.query(f"{_BATCHES} AND election {_IN_LIST}", (json.dumps(names),))
             keep_earliest(sent_at, _sent_in_queue(store, [batch for batch, _ in rows]))
@@ -242,6 +280,8 @@ def read_sent(store: Store, names: Sequence[str], channel: Channel) -> dict[byte
 
 def read_revision(store: Store, electorate_ids: Sequence[bytes], names: Sequence[str]) -> str:
     """Return a text that changes whenever `read_issues` or `read_sent` do. It costs little."""
+    meetings = [enclosing_meeting(store, name) for name in names]
+    names = [*names, *filter(None, meetings)]
     subjects = json.dumps([*names, *(electorate_id.hex() for electorate_id in electorate_ids)])
     logged = f"SELECT total(length(entries)) FROM code_log_rows WHERE subject {_IN_LIST}"
     queued = f"""SELECT batch, mails, changed FROM mail_counts WHERE state = 'sent'
