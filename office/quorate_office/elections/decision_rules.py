@@ -22,7 +22,11 @@ from quorate_office.election_toml import (
     parse_election_table,
 )
 from quorate_office.elections import runoff
-from quorate_office.elections.drafting import require_free_name, require_future_end
+from quorate_office.elections.drafting import (
+    fetch_attachments,
+    require_free_name,
+    require_future_end,
+)
 from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.publishing import find_publication
 from quorate_office.refusal import Refused, require_reviewed
@@ -155,6 +159,13 @@ def plan_runoff(  # noqa: PLR0913 - what an officer may choose
         sealed=sealed,
         language=language,
     )
+    return with_first_voters(client, folder, planned, first)
+
+
+def with_first_voters(
+    client: Client, folder: Path | None, planned: WrittenElection, first: str
+) -> WrittenElection:
+    """Return a further vote with the voters and the terms of `first`. Raises LocalError."""
     if planned.definition.named_voters:
         planned = replace(planned, voters=require_election_voters(client, first))
     planned = terms.inherit(client, folder, planned)
@@ -169,6 +180,7 @@ def plan_runoff(  # noqa: PLR0913 - what an officer may choose
 def write_runoff(client: Client, planned: WrittenElection, file: Path) -> None:
     """Write a run-off's file, and never over another one. Raises LocalError."""
     require_free_name(client, planned.name)
+    fetch_attachments(client, file.parent, planned)
     content = _as_file(planned).encode()
     if not file.exists():
         write_output(file, content)

@@ -102,15 +102,15 @@ async def runoff(ctx: DeskContext) -> Response:
             return redirect("/sealed", file=path.name)
         if not confirmed(ctx):
             return await ask_to_confirm(ctx)
-        return await _announce(ctx, planned)
+        return await announce_further_vote(ctx, planned)
     except FormError as invalid:
         return await show_error(ctx, invalid.errors[0].message)
     except LocalError as error:
         return await show_error(ctx, describe_error(error))
 
 
-async def _announce(ctx: DeskContext, planned: WrittenElection) -> Response:
-    """Announce a plain run-off. If it will hit a limit, stop at its draft, which says so."""
+async def announce_further_vote(ctx: DeskContext, planned: WrittenElection) -> Response:
+    """Announce a plain run-off or new vote on a seat. With a warning, stop at its draft."""
     folder = ctx.desk.folder
 
     def must_stop_at_draft(client: Client) -> bool:
@@ -133,7 +133,7 @@ async def _announce(ctx: DeskContext, planned: WrittenElection) -> Response:
 
 
 async def _show_outcome(ctx: DeskContext, result: ActionResult, path: str, name: str) -> Response:
-    """Go on to the run-off's page at `path`, or show why it was not created."""
+    """Go on to the new vote's page at `path`, or show why it was not created."""
     if result.outcome == ActionOutcome.DRAFT_CHANGED:
         taken = lazy("A draft has that name already. Choose another name, or discard the draft.")
         return await show_error(ctx, taken)
