@@ -1,7 +1,7 @@
 """The seats that a result has filled, the new votes on them, and the remarks that name those.
 
 Rule 1. A new vote never replaces a result. Once it is announced, the first result gets a remark
-        that names it. So does the new vote before it, if the winner of that has declined too.
+        that names it. So does the run-off or the new vote in which the leaver won the seat.
 Rule 2. The remark follows from the new vote's name alone (see `votes.seat_names`). So every way of
         announcing adds it, and any officer can add it after an interruption.
 """
@@ -34,6 +34,7 @@ class Holding:
 
     Attributes:
         winner: who won this seat, also in a run-off. Empty if nobody has.
+        runoff: the run-off in which they won it.
         others: who won the other seats of its question.
         losers: the listed candidates who neither won nor withdrew.
         written_in: the other losers.
@@ -42,6 +43,7 @@ class Holding:
     vote: Vote
     is_counted: bool = True
     winner: str = ""
+    runoff: Vote | None = None
     others: Sequence[str] = ()
     losers: Sequence[str] = ()
     written_in: Sequence[str] = ()
@@ -84,8 +86,13 @@ class Seat:
     @property
     def noted(self) -> list[Vote]:
         """The results that get a remark on its next new vote (rule 1)."""
-        won = [holding.vote for holding in self.holdings[1:] if holding.winner]
-        return [self.first, *won[-1:]]
+        last_won = [holding for holding in self.holdings if holding.winner][-1]
+        votes = filter(None, (self.first, last_won.vote, last_won.runoff))
+        return list({vote.name: vote for vote in votes}.values())
+
+    def was_won_in(self, runoff: Vote) -> bool:
+        """Return whether somebody won it in this run-off."""
+        return any(held.runoff and held.runoff.name == runoff.name for held in self.holdings)
 
     def as_before(self, index: int) -> "Seat":
         """Return the seat as it was before one of its `holdings`."""
@@ -113,7 +120,7 @@ def read_seats(
 ) -> list[Seat]:
     """Return the seats of a vote's parts, as far as they have results. Raises LocalError.
 
-    A new vote has one seat: the first vote's that it is about. `publications` has the parts'
+    The seats of a run-off or of a new vote are the first vote's. `publications` has the parts'
     results by name, if the caller has read them with their run-offs.
     """
     if (new_vote := read_name(vote.name)) and (first := look_up_or_none(client, new_vote.first)):
@@ -121,13 +128,18 @@ def read_seats(
         seats = read_seats(client, folder, first)
         return [seat for seat in seats if (seat.first.name, seat.number) == own]
 
-    seats = []
+    seats = list[Seat]()
     for part in vote.parts:
         publication = publications[part.name] if publications else _read_result(client, part.name)
         if publication is not None:
-            seats += _won_seats(_with_title(Vote.of_election(part), publication), publication)
+            seats += _won_seats(
+                client, _with_title(Vote.of_election(part), publication), publication
+            )
     if not seats:
         return []
+    if not vote.is_set and (earlier := client.get_rounds(vote.name).earlier.election.name):
+        seats = read_seats(client, folder, look_up(client, earlier))
+        return [seat for seat in seats if seat.was_won_in(vote)]
     new_votes = _list_new_votes(client)
     return [
         _with_new_votes(client, seat, new_votes.get((seat.first.name, seat.number), {}))
@@ -158,10 +170,12 @@ def _with_title(vote: Vote, publication: Publication) -> Vote:
     return replace(vote, title=publication.title)
 
 
-def _won_seats(vote: Vote, publication: Publication) -> Iterator[Seat]:
+def _won_seats(client: Client, vote: Vote, publication: Publication) -> Iterator[Seat]:
     seats_before = 0
     for index, question in enumerate(publication.definition.questions):
-        for number, holding in enumerate(_holdings(vote, publication, index), seats_before + 1):
+        for number, holding in enumerate(
+            _holdings(client, vote, publication, index), seats_before + 1
+        ):
             if holding.winner:
                 yield Seat(number=number, question=question, groups=vote.groups, holdings=[holding])
         seats_before += _seats_of(question)
@@ -171,14 +185,15 @@ def _seats_of(question: Question) -> int:
     return 0 if question.counting_method.is_motion else question.seats
 
 
-def _holdings(vote: Vote, publication: Publication, index: int) -> list[Holding]:
+def _holdings(client: Client, vote: Vote, publication: Publication, index: int) -> list[Holding]:
     """Return a holding for each winner of a question, or else one without a winner."""
     question, result = publication.counted[index]
-    winners = winners_of(question, result)
+    winners: dict[str, Vote | None] = dict.fromkeys(winners_of(question, result))
     for runoff in filter(None, (later.publication for later in publication.later_rounds)):
         for later_question, later_result in runoff.counted:
             if later_question.id == question.id:
-                winners += winners_of(later_question, later_result)
+                won_in = _with_title(look_up(client, runoff.name), runoff)
+                winners |= dict.fromkeys(winners_of(later_question, later_result), won_in)
 
     standing = [choice for choice in question.candidates if choice not in result.withdrawn]
     losers = [question.choices[choice] for choice in standing]
@@ -189,10 +204,11 @@ def _holdings(vote: Vote, publication: Publication, index: int) -> list[Holding]
         losers=[name for name in losers if name in listed],
         written_in=[name for name in losers if name not in listed],
     )
-    return [
-        replace(shared, winner=winner, others=[name for name in winners if name != winner])
-        for winner in winners or [""]
-    ]
+    holdings = list[Holding]()
+    for winner, won_in_runoff in winners.items():
+        others = [name for name in winners if name != winner]
+        holdings.append(replace(shared, winner=winner, runoff=won_in_runoff, others=others))
+    return holdings or [shared]
 
 
 def _list_new_votes(client: Client) -> dict[tuple[str, int], dict[int, Election]]:
@@ -211,7 +227,7 @@ def _with_new_votes(client: Client, seat: Seat, by_attempt: Mapping[int, Electio
             continue
         vote = look_up(client, by_attempt[attempt].name)  # a list has no remarks
         if publication := _read_result(client, vote.name):
-            holdings.append(_holdings(_with_title(vote, publication), publication, 0)[0])
+            holdings.append(_holdings(client, _with_title(vote, publication), publication, 0)[0])
             continue
         if vote.meeting and (item := client.get_meeting(vote.meeting).vote(vote.name)):
             vote = replace(vote, title=item.draft.title)
@@ -233,8 +249,9 @@ def _word_remark(seat: Seat, whole_title: str, title: str) -> str:
 
 
 def _cut(text: str, most_bytes: int) -> str:
-    """Return a text on one line, with an ellipsis in place of what exceeds `most_bytes`."""
+    """Return a text on one line, without its middle if it exceeds `most_bytes`."""
     line = " ".join(text.split()).encode()
     if len(line) <= most_bytes:
         return line.decode()
-    return line[: most_bytes - len("…".encode())].decode(errors="ignore") + "…"
+    half = (most_bytes - len("…".encode())) // 2
+    return f"{line[:half].decode(errors='ignore')}…{line[-half:].decode(errors='ignore')}"

@@ -22,6 +22,11 @@ def election(day, groups, *, ends_on=0, **fields):
     return held
 
 
+def renamed(held, name):
+    held.name = name
+    return held
+
+
 def meeting(starts_us, group):
     return MeetingSummary(
         name="agm", title="", state=MeetingState.ENDED, starts_us=starts_us, groups=(group,)
@@ -60,8 +65,9 @@ def test_groups_that_are_gone_are_dropped():
         election(2, ["Guests"], state=ElectionState.ANNULLED),
         election(2, ["Guests"], definition_hash=b""),
         election(2, ["Guests"], meeting="agm"),
+        renamed(election(2, ["Guests"]), "congress-refill-1"),
     ],
-    ids=["practice", "named voters", "annulled", "made by a voter", "vote of a meeting"],
+    ids=["practice", "named voters", "annulled", "made by a voter", "vote of a meeting", "seat"],
 )
 def test_unusual_election_sets_no_precedent(later):
     assert usual_groups(cluster_with(election(1, ["Seniors"]), later), GROUPS) == ["Seniors"]
