@@ -6,7 +6,7 @@ A sealed election's draft is a file in the officer's folder; `sealed/announcing.
 So is that of a set; see `set_drafts.py`.
 """
 
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from pathlib import Path
 from secrets import token_bytes
 from typing import NamedTuple
@@ -47,6 +47,7 @@ from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.electorates import writing
 from quorate_office.roll.electorates.secret import make_secret, note_announced, stored_ids
 from quorate_office.roll.electorates.upkeep import drop_unannounced
+from quorate_office.roll.left_out import find_conflict, keep_left_out
 from quorate_office.roll.member_sets import MemberSets
 from quorate_office.roll.shares.units import settled_unit, share_settings
 from quorate_office.roll.shares.weighting import with_list_unit
@@ -310,17 +311,22 @@ def _announce_with_electorate(  # noqa: PLR0913, PLR0917 - as `announce`
     require_future_end(client, definition)
     kind = definition.codes or LASTING_CODES
     rules = writing.Rules(groups=definition.groups, kind=kind, is_named=definition.named_voters)
+    left_out: Sequence[Member] = ()
     if definition.named_voters:
         members = named_voters.require_draft_voters(client, codes, draft.name)
         logins = {member.login_id for member in members}
         candidates = writing.candidates_among(client, codes, logins)
+        directory = Directory(client, codes)
+        if definition.recusal:
+            committee, left_out = find_conflict(directory, definition, logins, committee)
         if definition.is_decision:
-            directory = Directory(client, codes)
             MemberSets(directory).log_decision(draft.name, electorate_id, logins, committee)
     else:
         candidates = rules.candidates(client, codes)
     make_secret(codes, electorate_id, draft=draft.name)
     try:
+        if left_out:
+            keep_left_out(codes, electorate_id, left_out)
         begin_count(client, codes, electorate_id, kind)
         head = writing.write(client, codes, electorate_id, rules, candidates, progress)
     except LocalError:
