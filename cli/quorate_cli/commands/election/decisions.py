@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from enum import StrEnum
 from pathlib import Path
-from typing import Annotated
+from typing import Annotated, NamedTuple
 
 import typer
 
@@ -201,33 +201,58 @@ def runoff(  # noqa: PLR0913 - an election has that many properties
             language=language,
             folder=officer_folder(codes),
         )
-        if planned.sealed is None and output is None:
-            has_electorate = planned.definition.has_electorate(sealed=False)
-            code_list = load_codes(codes) if has_electorate else None
-            _announce(settings, client, name, planned, code_list, yes=yes)
-            return
-        if planned.sealed is not None and title:
-            raise typer.BadParameter("a sealed election's title is its name; use --name")
-        file = output or Path("runoff.toml")
-        decision_rules.write_runoff(client, planned, file)
-        if planned.sealed is None:
-            document = {"election": planned.name, "outcome": "DONE", "file": str(file)}
-            console.print_result(document, f"written: {file}", as_json=settings.json)
-        else:
-            console.print_note(f"written: {file}")
-            draft_sealed(settings, client, file)
+        if planned.sealed is not None:
+            if title:
+                raise typer.BadParameter("a sealed election's title is its name; use --name")
+            output = output or Path("runoff.toml")
+        options = [f"--name={planned.name}", f"--title={planned.definition.title}"]
+        again = Again("runoff", options, [name])
+        hold_further_vote(settings, client, planned, again=again, file=output, codes=codes, yes=yes)
 
 
-def _announce(  # noqa: PLR0913 - a run-off, and where its codes go
+class Again(NamedTuple):
+    """How to repeat the command for a further vote, without the options that all have."""
+
+    command: str
+    options: Sequence[str]
+    arguments: Sequence[str]
+
+
+def hold_further_vote(  # noqa: PLR0913 - a vote, and the officer's options
     settings: Settings,
     client: Client,
-    first_round: str,
+    planned: WrittenElection,
+    *,
+    again: Again,
+    file: Path | None,
+    codes: Path | None,
+    yes: bool,
+) -> None:
+    """Announce a run-off or a new vote on a seat, or write its `file`, which a sealed one needs."""
+    if file is None:
+        has_electorate = planned.definition.has_electorate(sealed=False)
+        code_list = load_codes(codes) if has_electorate else None
+        _announce(settings, client, again, planned, code_list, yes=yes)
+        return
+    decision_rules.write_runoff(client, planned, file)
+    if planned.sealed is None:
+        document = {"election": planned.name, "outcome": "DONE", "file": str(file)}
+        console.print_result(document, f"written: {file}", as_json=settings.json)
+    else:
+        console.print_note(f"written: {file}")
+        draft_sealed(settings, client, file)
+
+
+def _announce(  # noqa: PLR0913 - a vote, and where its codes go
+    settings: Settings,
+    client: Client,
+    again: Again,
     planned: WrittenElection,
     codes: CodeList | None,
     *,
     yes: bool,
 ) -> None:
-    """Show a plain run-off, ask, and announce it, unless an earlier run has."""
+    """Show a plain vote, ask, and announce it, unless an earlier run has."""
     name = planned.name
     definition = planned.definition
     ends = format_iso(from_microseconds(definition.ends_us))
@@ -239,12 +264,12 @@ def _announce(  # noqa: PLR0913 - a run-off, and where its codes go
         warnings = capacity_warnings(client, folder, definition, voters=voters)
         show_preview(settings, definition, warnings, voters)
         confirm(f"Announce {name}? It can't be changed afterwards.", yes=yes)
-        options = ["--end", ends, f"--name={name}", f"--title={definition.title}", "--yes"]
+        options = ["--end", ends, *again.options, "--yes"]
         if codes is not None:
             options += ["--codes", str(codes.path)]
-        again = with_names(options, first_round)
+        words = with_names(options, *again.arguments)
         with (
-            retry_hint(settings, ["election", "list"], "election", "runoff", *again),
+            retry_hint(settings, ["election", "list"], "election", again.command, *words),
             electorate_progress(shown=not settings.json) as report,
         ):
             result = drafting.create(client, planned, codes=codes, report=report)

@@ -25,6 +25,14 @@ from quorate_cli.options.meeting import (
     vote_name,
 )
 from quorate_cli.options.prompts import YesOption, confirm, in_terminal
+from quorate_cli.options.seats import (
+    AddOption,
+    SeatQuestionOption,
+    WinnerArgument,
+    WithoutOption,
+    choose_candidates,
+    choose_seat,
+)
 from quorate_cli.output import console
 from quorate_cli.output.meetings import (
     attendance_json,
@@ -34,17 +42,20 @@ from quorate_cli.output.meetings import (
     vote_traits,
 )
 from quorate_cli.output.outcomes import Rejected, require_available
-from quorate_cli.output.results import result_lines
+from quorate_cli.output.results import result_lines, several_office_lines
 from quorate_cli.output.times import format_time
 from quorate_client import Client, MeetingState, MeetingVote, VoteState
 from quorate_client.validation import from_microseconds
 from quorate_counting.publishing.export import write_json
 from quorate_counting.publishing.sentences import Translate
+from quorate_office.elections import refilling
 from quorate_office.elections.closing import Doubt
 from quorate_office.i18n import translations
 from quorate_office.meetings import chairing, doubts, guards, secret, votes, write_ins
+from quorate_office.meetings.refilling import add_refill
 from quorate_office.publishing import fetch_publication
 from quorate_office.roll.credentials import open_codes
+from quorate_office.votes.lookup import look_up
 
 _POLL_S = 0.2
 _WAITS = {
@@ -273,7 +284,7 @@ def show_result(  # noqa: PLR0913 - a vote, and what its command adds
     require_available(results)
     publication = fetch_publication(client, vote.name, results)
     document = json.loads(write_json(publication)) | dict(facts or {})
-    lines = [*first, *result_lines(publication)]
+    lines = [*first, *result_lines(publication), *several_office_lines([publication])]
     if publication.awaits_review:
         lines.append(f"Review the write-ins: {_review_command(settings, vote.name)}")
     console.print_result(document, *lines, as_json=settings.json)
@@ -346,6 +357,45 @@ def repeat(  # noqa: PLR0913 - one argument per option
             count_every_ballot=count_every_ballot,
             codes=readable_codes(codes),
             accepts=question.ask,
+        )
+        _report_opening(settings, opening, question.warnings)
+
+
+@with_settings
+def fill_seat(  # noqa: PLR0913 - one argument per option
+    settings: Settings,
+    name: MeetingArgument,
+    which: VoteArgument,
+    winner: WinnerArgument,
+    *,
+    question_id: SeatQuestionOption = None,
+    added: AddOption = None,
+    without: WithoutOption = None,
+    yes: YesOption = False,
+    codes: CodesOption = None,
+) -> None:
+    """Open a new vote on one seat, whose winner declines or must choose.
+
+    For the registrar. The losers stand, without those who have won another office. A lone candidate
+    faces yes or no. The first result gets a remark, and a secret one is confirmed for that.
+
+    Example: quorate meeting fill-seat agm 3 "Ben Okri" --add "Zoe Park"
+    """
+    folder = officer_folder(codes)
+    with settings.client() as client, repeat_hint(settings, name):
+        first = look_up(client, _opened_vote(client, name, which).name)
+        seat = choose_seat(client, folder, first, winner, question_id)
+        if seat.under_way:
+            new_name = seat.under_way.name
+        else:
+            refill = refilling.prepare(client, folder, seat, document_language(folder))
+            names = choose_candidates(refill, added, without)
+            listed = ", ".join(refill.question(names).choices)
+            confirm(f"Fill the seat of {refill.leaver} again, with {listed}?", yes=yes)
+            new_name = add_refill(client, folder, refill, names)
+        question = _OpeningQuestion(settings, client, codes, name, yes=yes)
+        opening = votes.open_vote(
+            client, folder, name, new_name, codes=readable_codes(codes), accepts=question.ask
         )
         _report_opening(settings, opening, question.warnings)
 

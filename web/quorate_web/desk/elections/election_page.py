@@ -36,6 +36,7 @@ from quorate_office.mail.untold import Untold
 from quorate_office.nominations.records import Call, find_call
 from quorate_office.relay.officer import Progress
 from quorate_office.results.decisions import DecisionLabel
+from quorate_office.results.seats import Seat
 from quorate_office.roll.directory import Member
 from quorate_office.roll.shares.units import weight_unit
 from quorate_office.sealed.election_key import ElectionKey
@@ -50,7 +51,7 @@ from quorate_web.desk.elections.key_backup import backup_name
 from quorate_web.desk.elections.progress import progress_page
 from quorate_web.desk.elections.register import label_of
 from quorate_web.desk.elections.relay_state import progress_of, relay_of, trustee_page_hash
-from quorate_web.desk.elections.results import report_so_far
+from quorate_web.desk.elections.results import report_so_far, seats_so_far
 from quorate_web.desk.elections.set_page import PartRow, part_rows
 from quorate_web.desk.elections.status import ElectionStatus, status_of
 from quorate_web.desk.elections.turnout_chart import TurnoutChart, turnout_chart
@@ -178,6 +179,7 @@ class ElectionPage(Page):
 
     # After the count
     report: Report | None
+    seats: Sequence[Seat]
     runoff: RunoffOffer | None
     preflight: Card | None
     """The checks before the run-off opens."""
@@ -295,6 +297,7 @@ async def _show(
         untold=await _untold_annulments(ctx, vote),
         annulled_counts=await _annulled_counts(ctx, vote),
         report=await report_so_far(ctx, status),
+        seats=await seats_so_far(ctx, status),
         runoff=await _runoff_offer(ctx, status),
         preflight=await _runoff_preflight(ctx, status, name),
     )

@@ -20,6 +20,7 @@ from quorate_office.results.named_votes import describe_roll_call, find_roll_cal
 from quorate_office.results.parts import read_parts
 from quorate_office.results.reports import certify, report_on
 from quorate_office.results.roll_call import RollCall
+from quorate_office.results.seats import Seat, read_seats
 from quorate_office.votes.lookup import look_up
 from quorate_office.votes.vote import Vote, VoteKind
 from quorate_web.desk.elections.register import label_of
@@ -109,6 +110,16 @@ async def report_so_far(ctx: DeskContext, status: ElectionStatus) -> Report | No
     facts = await ctx.desk.run(partial(read_desk_facts, folder=ctx.desk.folder, vote=status.vote))
     report = report_on(status.vote, results, phrasing_in(ctx, ctx.language, results), facts)
     return report.with_named_votes(await _read_named_votes(ctx, status.publication, ctx.gettext))
+
+
+async def seats_so_far(ctx: DeskContext, status: ElectionStatus) -> list[Seat]:
+    """Return the seats that an election's own page offers to fill again."""
+    if ctx.is_refresh:
+        return []
+    publications = {part.election.name: part.publication for part in status.parts}
+    return await ctx.desk.run(
+        lambda client: read_seats(client, ctx.desk.folder, status.vote, publications)
+    )
 
 
 async def _read_named_votes(
