@@ -9,6 +9,7 @@ from zoneinfo import ZoneInfo
 
 import typer
 
+from quorate_cli.options.advance import open_with_notice
 from quorate_cli.options.common import (
     Settings,
     file_argument,
@@ -201,6 +202,10 @@ def _prepare(settings: Settings, codes: CodeList, order: Order) -> Letters:
     try:
         with settings.client() if needs_cluster else nullcontext() as client:
             prepared = prepare_letters(client, codes, order)
+            ballot = prepared.mailing.ballot
+            if client and ballot and not all(advance.is_open for advance in ballot.advance):
+                open_with_notice(settings, client, codes, ballot.name, order.kind)
+                prepared = prepare_letters(client, codes, order)
     except NoLettersError as error:
         print_skipped("letter", error.others)
         raise

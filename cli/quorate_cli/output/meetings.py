@@ -120,6 +120,8 @@ def vote_state(meeting: Meeting, vote: MeetingVote) -> str:
         words.append("on the screen")
     if manner := _manner(vote):
         words.append(manner)
+    if vote.draft.in_advance:
+        words.append("in advance")
     if vote.paper_marks:
         words.append(f"{vote.paper_marks} on paper")
     return ", ".join(words)
@@ -129,6 +131,8 @@ def vote_traits(meeting: Meeting, vote: MeetingVote) -> str:
     """Return how a vote is held, to append to its name or state: `, secret, by weight`."""
     draft = vote.draft
     traits = [_manner(vote), weighting.describe_weighting(meeting, vote).lower()]
+    if draft.in_advance:
+        traits.append("in advance")
     is_chosen = draft.rare_weights_choice is not None or has_tellers(meeting.terms.charter)
     if is_chosen and weighting.sorts_by_weight(meeting, draft):
         traits.append("every ballot counts" if draft.count_every_ballot else "rare weights secret")
@@ -173,6 +177,7 @@ def agenda_json(meeting: Meeting) -> dict[str, dict[str, object]]:
             "number": numbers[item.name],
             "title": item.draft.title,
             "has_vote": bool(item.draft.questions),
+            "election": item.election if item.has_own_election else None,
         }
         for item in meeting.agenda
     }
@@ -185,6 +190,7 @@ def vote_json(vote: MeetingVote) -> dict[str, object]:
         "title": vote.draft.title,
         "state": vote.state.name,
         "secret": vote.draft.secret,
+        "in_advance": vote.draft.in_advance,
         "weighted": bool(weighting.weighting_of(vote.draft)),
         "count_every_ballot": vote.draft.count_every_ballot,
         "questions": [question.as_json() for question in vote.draft.questions],
@@ -205,6 +211,8 @@ def vote_json(vote: MeetingVote) -> dict[str, object]:
 
 def ballots_of(vote: MeetingVote) -> str:
     """Return `12 of 20`, or nothing for a vote that has not opened or has no number of heads."""
+    if vote.has_own_election:  # only that election knows the number of its voters
+        return str(vote.ballots)
     if vote.presence is None or (vote.hands_us and not vote.ballots):
         return ""
     return f"{vote.ballots} of {vote.presence.voting.voters}"

@@ -117,10 +117,13 @@ def _missing_ballots(client: Client, election: Election) -> list[Message]:
         return []
     entitled = vote.presence.voting.voters
     missing = entitled - vote.ballots - vote.paper_marks
-    if missing <= 0:
-        return []
+    return [ballots_missing(missing, entitled)] if missing > 0 else []
+
+
+def ballots_missing(missing: int, entitled: int) -> Message:
+    """Return the warning that some of the entitled members have not voted."""
     text = f"ballots that are still missing: {missing} of {entitled}"
-    return [Message(text, code="vote-ballots-missing", missing=missing, entitled=entitled)]
+    return Message(text, code="vote-ballots-missing", missing=missing, entitled=entitled)
 
 
 def _withholds_all(client: Client, vote: MeetingVote) -> bool:

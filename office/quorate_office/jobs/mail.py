@@ -13,6 +13,7 @@ Rule 4. A run stays at the desk where it began. Any other desk that has the acco
 
 import logging
 import time
+from collections import defaultdict
 from collections.abc import Callable, Collection, Generator, Iterable, Mapping
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
@@ -28,6 +29,7 @@ from quorate_office import sharing
 from quorate_office.jobs.runner import Runner, is_in_service
 from quorate_office.mail.automatic import has_waiting_mail, note_due_mail, resume_unreachable
 from quorate_office.mail.carrier import describe_reason
+from quorate_office.mail.enclosing import invited_with
 from quorate_office.mail.ledger import LEASE, TRANSIENT, BusyError
 from quorate_office.mail.link_requests import send_requested
 from quorate_office.mail.mailer import Mailer
@@ -153,16 +155,20 @@ class BackgroundSender:
                 if without not in {election.name, *election.part_names}
             ]
 
-        return self._invite(find_elections, logins, is_replaced)
+        return self._invite(find_elections, logins, is_replaced, without)
 
     def _invite(
         self,
         find_elections: Callable[[Client], list[Vote]],
         logins: Collection[str],
         is_replaced: Mapping[tuple[str, str], bool] = MappingProxyType({}),
+        without: str = "",
     ) -> bool:
-        """Start a resend for each election. `is_replaced` is by election and login id."""
-        requests: list[Request] = []
+        """Start a resend for each election. `is_replaced` is by election and login id.
+
+        A meeting's invitation also has the codes of its elections in advance, and goes out once.
+        """
+        resends = defaultdict[str, dict[str, None]](dict)
         try:
             with self._connect() as client:
                 for election in find_elections(client):
@@ -171,14 +177,15 @@ class BackgroundSender:
                     if not due:
                         continue
                     mailer = self._mailer(list(election.groups))
-                    if request := mailer.new_code_request(client, election.name, due):
-                        requests.append(request)
-            for request in requests:
-                self.start(request)
+                    request = mailer.new_code_request(client, election.name, due)
+                    if request and request.election != invited_with(self._folder, without):
+                        resends[request.election] |= dict.fromkeys(request.resend)
+            for name, readers in resends.items():
+                self.start(Request(name, resend=tuple(readers)))
         except QuorateError as error:
             log.warning("new codes were not sent: %s", error.code)
             return False
-        return bool(requests)
+        return bool(resends)
 
     def runs(self, election: str, kind: Kind | None = None) -> list[Run]:
         """Return an election's active runs, here and at other desks. Raises LocalError."""

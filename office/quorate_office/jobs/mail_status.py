@@ -25,6 +25,7 @@ from quorate_office.mail import (
 from quorate_office.mail.audience import digest_ballot_changes
 from quorate_office.mail.automatic import awaits_invitation
 from quorate_office.mail.deliveries import is_sender_suspect
+from quorate_office.mail.enclosing import invited_with
 from quorate_office.mail.printed import count_due_letters, count_letters
 from quorate_office.mail.queue import MailQueue, by_category
 from quorate_office.mail.runs import Runs
@@ -53,6 +54,7 @@ class MailState(NamedTuple):
         is_invitation_starting: the invitations have no batch yet, but need no officer to send them.
         singles: its single mail, by kind.
         is_resting: the running mail waits for the daily limit, or for the mail server.
+        is_enclosed: its codes go out with a meeting's notice, so it needs no invitation of its own.
     """
 
     election: str
@@ -65,6 +67,7 @@ class MailState(NamedTuple):
     is_invitation_starting: bool = False
     singles: Sequence[SingleMail] = ()
     is_resting: bool = False
+    is_enclosed: bool = False
 
     def latest(self, kind: str) -> Batch | None:
         """Return the last batch of a kind."""
@@ -86,7 +89,9 @@ class MailState(NamedTuple):
     def invited(self) -> bool:
         """Whether the invitations are out, or on their way."""
         batch = self.latest(Kind.INVITATION)
-        return batch is not None and (self.running or not batch.pending)
+        if batch is None:
+            return self.is_enclosed
+        return self.running or not batch.pending
 
     @property
     def results_sent(self) -> bool:
@@ -112,6 +117,7 @@ def read_mail_state(
         will_invite = not isinstance(election, str) and _will_invite(folder, election)
         state = MailState(name, mailer.batches(election), mailer.reminders(name), is_running)
         state = state._replace(singles=read_single_mail(folder, name), is_resting=is_resting)
+        state = state._replace(is_enclosed=invited_with(folder, name) != name)
         unfinished = [batch for batch in state.batches if batch.pending]
         if unfinished and not is_running:
             state = state._replace(problem=sender.problem(name, Kind(unfinished[-1].kind)))

@@ -80,7 +80,7 @@ class SecretCounts:
 
     def _look_at(self, client: Client, meeting: Meeting) -> None:
         self.start(meeting, is_asked=False)
-        waiting = [vote for vote in meeting.votes if vote.sealed and vote.state in _UNCOUNTED]
+        waiting = [vote for vote in meeting.agenda if vote.sealed and vote.state in _UNCOUNTED]
         if meeting.state != MeetingState.ENDED:
             return
         if confirm_reviewed(client, meeting) and not waiting:
@@ -89,7 +89,7 @@ class SecretCounts:
     def start(self, meeting: Meeting, *, is_asked: bool = True) -> dict[str, SecretCount]:
         """Count each of a meeting's secret votes that is closed. Return the counts, by vote."""
         due = dict[str, SecretCount]()
-        for vote in meeting.votes:
+        for vote in meeting.agenda:
             is_due = vote.draft.secret and vote.state == VoteState.CLOSED and not vote.awaits_paper
             if not is_due:
                 self._counts.pop(vote.name, None)
@@ -97,7 +97,7 @@ class SecretCounts:
             count = self._counts.setdefault(vote.name, SecretCount())
             due[vote.name] = count
             if is_asked or time.monotonic() >= count.look_from:
-                work = partial(self._count, meeting.name, vote.name, count)
+                work = partial(self._count, meeting.name, vote.election, count)
                 officer = self.closed_by.get(vote.name, acting_officer())
                 with acting_for(officer):
                     self._jobs.start(f"secret count:{vote.name}", work)

@@ -2,14 +2,18 @@
 
 from collections.abc import Sequence
 from contextlib import suppress
+from dataclasses import replace
 from typing import NamedTuple
 
 from quorate_client import Client, GetResultsOutcome, Meeting, MeetingVote, NotFound, VoteState
 from quorate_counting.display import visible
 from quorate_counting.publishing.publication import Publication
+from quorate_counting.publishing.rule_wording import describe_rules
 from quorate_counting.publishing.sections import sections
-from quorate_counting.publishing.sentences import Translate
+from quorate_counting.publishing.sentences import Translate, display_names
+from quorate_counting.questions import Question
 from quorate_office.publishing import read_publication
+from quorate_office.votes.advance import standing_draft
 from quorate_office.votes.agenda_numbers import vote_numbers
 from quorate_record.meetings import VoteDraft
 
@@ -46,6 +50,15 @@ class AgendaItem(NamedTuple):
         ]
 
 
+def needed_majority(question: Question, gettext: Translate, weight_unit: str = "") -> list[str]:
+    """Return the sentences on a question's majority; none unless it states one."""
+    if not question.stated_majorities:
+        return []
+    majority_alone = replace(question, quorum=None, weighted=None)
+    names = [one_line(name) for name in display_names(question, gettext)]
+    return describe_rules(majority_alone, gettext=gettext, names=names, weight_unit=weight_unit)
+
+
 def one_line(text: str) -> str:
     """Return a text with single spaces for its line breaks, and no control characters."""
     return visible(" ".join(text.split()))
@@ -55,7 +68,7 @@ def read_agenda(client: Client, meeting: Meeting) -> Sequence[AgendaItem]:
     """Return the items that are not annulled, in their order."""
     numbers = vote_numbers(meeting)
     return [
-        AgendaItem(vote.draft, _publication(client, vote), numbers[vote.name])
+        AgendaItem(standing_draft(client, vote), _publication(client, vote), numbers[vote.name])
         for vote in meeting.agenda
         if vote.state != VoteState.ANNULLED
     ]
@@ -65,9 +78,10 @@ def _publication(client: Client, vote: MeetingVote) -> Publication | None:
     if vote.state != VoteState.PUBLISHED:
         return None
     with suppress(NotFound):
-        results = client.get_results(vote.name)
+        name = vote.election
+        results = client.get_results(name)
         if results.outcome == GetResultsOutcome.AVAILABLE:
-            details = client.get_election_details(vote.name)
-            sealed = client.get_sealed_election(vote.name, e=vote.sealed) if vote.sealed else None
-            return read_publication(vote.name, results, details, sealed=sealed)
+            details = client.get_election_details(name)
+            sealed = client.get_sealed_election(name, e=vote.sealed) if vote.sealed else None
+            return read_publication(name, results, details, sealed=sealed)
     return None

@@ -1,12 +1,15 @@
 """Describes a vote of the cluster for its letters and mails."""
 
+from collections.abc import Sequence
 from dataclasses import replace
 
-from quorate_client import Client, Meeting, MeetingState
+from quorate_client import Client, Meeting, MeetingState, VoteState
 from quorate_client.errors import local_error
-from quorate_office.letters.agenda import read_agenda
-from quorate_office.letters.mailing import LetterElection
-from quorate_office.votes.lookup import read_details
+from quorate_office.letters.agenda import AgendaItem, read_agenda
+from quorate_office.letters.mailing import AdvanceBallot, LetterElection
+from quorate_office.votes.advance import advance_definition
+from quorate_office.votes.agenda_numbers import vote_numbers
+from quorate_office.votes.lookup import look_up, read_details
 from quorate_office.votes.steps import require_announced
 from quorate_office.votes.vote import Vote, VoteKind
 from quorate_proto.v1.election_pb2 import Election
@@ -63,4 +66,24 @@ def invitation_to(client: Client, meeting: Meeting) -> LetterElection:
         problem = f"{meeting.name} has ended, so nobody is invited"
         raise local_error(problem, code="meeting-over", name=meeting.name)
     election = LetterElection.of_meeting(meeting.name, meeting.terms).with_read_token(client)
-    return replace(election, agenda=read_agenda(client, meeting))
+    agenda = read_agenda(client, meeting)
+    return replace(election, agenda=agenda, advance=_advance_ballots(client, meeting, agenda))
+
+
+def _advance_ballots(
+    client: Client, meeting: Meeting, agenda: Sequence[AgendaItem]
+) -> list[AdvanceBallot]:
+    """Describe the elections that the notice has opened or will open, unless they are over."""
+    numbers = vote_numbers(meeting)
+    items = {item.number: item for item in agenda}
+    ballots = list[AdvanceBallot]()
+    for vote in meeting.advance_votes:
+        if vote.state == VoteState.OPEN:
+            election, _ = describe_vote(client, look_up(client, vote.election))
+        elif vote.state == VoteState.PREPARED:
+            definition = advance_definition(vote.draft, meeting.terms)
+            election = LetterElection.of_plain(vote.name, definition)
+        else:
+            continue
+        ballots.append(AdvanceBallot(items[numbers[vote.name]], election, vote.has_own_election))
+    return ballots

@@ -9,7 +9,7 @@ from functools import cached_property
 from hashlib import sha256
 from typing import Self
 
-from quorate_client import Meeting, VoteState
+from quorate_client import Meeting, MeetingVote, VoteState
 from quorate_office.letters.agenda import AgendaItem
 from quorate_office.votes.agenda_numbers import vote_numbers
 from quorate_record.meetings import MeetingTerms, VoteDraft
@@ -27,7 +27,7 @@ class Edition:
         """Return a meeting's present edition. It lacks the keys, and who is excluded from votes."""
         numbers = vote_numbers(meeting)
         agenda = {
-            item.name: AgendaItem(replace(item.draft, excluded=()), number=numbers[item.name])
+            item.name: AgendaItem(_as_read(item), number=numbers[item.name])
             for item in meeting.agenda
             if item.state != VoteState.ANNULLED
         }
@@ -55,3 +55,9 @@ class Edition:
     def digest(self) -> str:
         """A short hash of `written`."""
         return sha256(self.written.encode()).hexdigest()[:32]
+
+
+def _as_read(item: MeetingVote) -> VoteDraft:
+    """Return an item's draft. It names an election only once a notice can have the link to that."""
+    is_unopened = item.state in {VoteState.PREPARED, VoteState.OPENING}
+    return replace(item.draft, excluded=(), election="" if is_unopened else item.draft.election)

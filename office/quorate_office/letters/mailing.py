@@ -55,6 +55,23 @@ _UNSAFE_IN_URL = frozenset(" \"'<>\\^`{|}?#@")
 
 
 @dataclass(frozen=True, slots=True)
+class AdvanceBallot:
+    """An election whose link and code go out with a meeting's notice.
+
+    Attributes:
+        item: its item of the agenda.
+        election: what its own invitation would say.
+        is_open: false if the notice has yet to open it. Only a preview then shows it.
+        letters: the readers' own entries in it, by login id, once `with_enclosures` has read them.
+    """
+
+    item: AgendaItem
+    election: "LetterElection"
+    is_open: bool
+    letters: Mapping[str, Letter] = field(default_factory=dict[str, Letter], repr=False)
+
+
+@dataclass(frozen=True, slots=True)
 class LetterElection:
     """The election or meeting that letters are for. Times are Unix times in microseconds.
 
@@ -74,6 +91,7 @@ class LetterElection:
         paper: whether it allows paper ballots.
         weight_unit: the unit in which weights are shown as shares, or empty.
         agenda: a meeting's votes.
+        advance: those of them on which members can vote with the notice.
         restored_to_us: a restore has lost the ballots that came after this. 0 without one.
         restored_at_us: when that restore was made. 0 without one.
         notices: the notices on the ballot. Set only for a correction's mail, like the next two.
@@ -102,6 +120,7 @@ class LetterElection:
     paper: bool = False
     weight_unit: str = ""
     agenda: Sequence[AgendaItem] = field(default=(), compare=False)
+    advance: Sequence[AdvanceBallot] = field(default=(), compare=False)
     restored_to_us: int = 0
     restored_at_us: int = 0
     notices: tuple[str, ...] = ()
@@ -235,6 +254,10 @@ class Mailing:
     def allows_proxies(self) -> bool:
         """Whether it invites to a meeting in which members can be represented."""
         return bool(self.ballot and self.ballot.meeting and self.ballot.meeting.max_proxies)
+
+    def about(self, election: LetterElection) -> "Mailing":
+        """Return the same mailing about another election, for that one's links."""
+        return replace(self, ballot=election)
 
     def proxy_link(self, code: str = "") -> str:
         """Return the link to the page "I cannot come", or "" if there is none."""

@@ -18,7 +18,7 @@ from quorate_counting.publishing.rule_wording import (
 from quorate_counting.publishing.sentences import capitalized, display_names, method
 from quorate_counting.questions import Question
 from quorate_office.i18n import USUAL_CONVENTIONS, Conventions, format_time, translations
-from quorate_office.letters.agenda import AgendaItem, one_line
+from quorate_office.letters.agenda import AgendaItem, needed_majority, one_line
 from quorate_office.letters.editions import Edition
 from quorate_office.letters.mailing import local_time
 from quorate_office.letters.proxy_form import wording_digest
@@ -103,6 +103,7 @@ class _Describer:
                 yield from self._compare(
                     self._item(earlier.draft, item.number), self._item(item.draft, item.number)
                 )
+                yield from self._new_election(earlier, item)
             else:
                 heading = self._text("change.added", number=item.number)
                 yield Passage(heading, self._whole_item(item))
@@ -126,6 +127,12 @@ class _Describer:
                     self._text("change.now", text="\n".join(now) or _NOTHING),
                 ]
                 yield Passage(new_fact.label, lines)
+
+    def _new_election(self, old: AgendaItem, new: AgendaItem) -> Iterator[Passage]:
+        """Yield that an item's voting in advance has opened, or that its election is annulled."""
+        if old.draft.election != new.draft.election:
+            key = "change.advance_annulled" if old.draft.election else "change.advance_open"
+            yield Passage(self._text("change.item", number=new.number), [self._text(key)])
 
     def _new_order(
         self, old: Edition, new: Edition, old_names: dict[str, str]
@@ -189,12 +196,15 @@ class _Describer:
         ]
 
     def _whole_item(self, item: AgendaItem) -> list[str]:
-        """Return an item's wording and candidates, and how it is voted on if that is unusual."""
+        """Return an item's wording, candidates and majority, and any unusual way to vote on it."""
         draft = item.draft
         lines = _wording(draft)
         for question in draft.questions:
             if not question.counting_method.is_motion:
                 lines += self._choices(question)
+            lines += needed_majority(question, self._gettext)
+        if draft.in_advance:
+            lines.append(self._text("meeting.in_advance"))
         if draft.secret or draft.roll_call or not draft.questions:
             lines.append(self._kind_of_vote(draft))
         return lines
@@ -218,6 +228,8 @@ class _Describer:
     def _vote_rules(self, draft: VoteDraft) -> Iterator[str]:
         gettext = self._gettext
         yield self._kind_of_vote(draft)
+        if draft.in_advance:
+            yield self._text("meeting.in_advance")
         for question in draft.questions:
             is_weighted = draft.weighted if question.weighted is None else question.weighted
             yield capitalized(method(question, gettext))

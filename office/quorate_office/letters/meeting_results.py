@@ -28,7 +28,8 @@ from quorate_office.votes.agenda_numbers import amended_number, vote_numbers
 class ItemResult(NamedTuple):
     """An item of a meeting. It has a `publication` only if its result is published.
 
-    `amends` is the number of the motion, if the item is an amendment.
+    `amends` is the number of the motion, if the item is an amendment. An election that was held in
+    advance has its own `read_token`, unless it is public.
     """
 
     number: str
@@ -37,6 +38,7 @@ class ItemResult(NamedTuple):
     sealed: SealedElection | None = None
     annulment: AnnulledPart | None = None
     amends: str = ""
+    read_token: bytes = b""
 
 
 class MeetingResults(NamedTuple):
@@ -60,15 +62,16 @@ def read_items(client: Client, meeting: Meeting) -> list[ItemResult]:
 def _with_result(client: Client, item: ItemResult) -> ItemResult:
     vote = item.vote
     if vote.state == VoteState.ANNULLED:
-        annulment = read_annulment(vote.draft.title, client.get_results(vote.name))
+        annulment = read_annulment(vote.draft.title, client.get_results(vote.election))
         return item._replace(annulment=annulment)
     if vote.state != VoteState.PUBLISHED:
         return item
-    sealed = client.get_sealed_election(vote.name, e=vote.sealed) if vote.sealed else None
-    publication = find_publication(client, vote.name)
+    sealed = client.get_sealed_election(vote.election, e=vote.sealed) if vote.sealed else None
+    publication = find_publication(client, vote.election)
     if publication is not None:
         publication = with_later_rounds(client, publication)
-    return item._replace(publication=publication, sealed=sealed)
+    read_token = client.get_read_token(vote.election) if vote.has_own_election else b""
+    return item._replace(publication=publication, sealed=sealed, read_token=read_token)
 
 
 def meeting_report(
@@ -138,8 +141,7 @@ def describe_results(results: MeetingResults, mailing: Mailing, language: str) -
     )
     votes = [item.vote for item in results.items]
     links = {
-        figures.part: mailing.page_url("result", votes[figures.part].name)
-        for figures in shown.figures
+        figures.part: _result_url(mailing, results.items[figures.part]) for figures in shown.figures
     }
     labelled = [
         figures._replace(label=_label_figures(figures.label, votes[figures.part], phrasing.gettext))
@@ -147,6 +149,12 @@ def describe_results(results: MeetingResults, mailing: Mailing, language: str) -
     ]
     link_label = Wording(language).plain("mail.results.open")
     return lay_out(replace(shown, figures=labelled), phrasing.gettext, links, link_label)
+
+
+def _result_url(mailing: Mailing, item: ItemResult) -> str:
+    if item.vote.has_own_election and mailing.ballot is not None:
+        mailing = mailing.about(replace(mailing.ballot, read_token=item.read_token))
+    return mailing.page_url("result", item.vote.election)
 
 
 def _label_figures(label: str, vote: MeetingVote, gettext: Translate) -> str:

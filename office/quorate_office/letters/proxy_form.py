@@ -11,7 +11,9 @@ from hashlib import sha256
 from quorate_counting.publishing.sentences import display_names
 from quorate_counting.questions import Question
 from quorate_office.i18n import format_time, translations
+from quorate_office.letters.agenda import needed_majority
 from quorate_office.letters.mailing import Mailing
+from quorate_office.letters.wording import Wording
 from quorate_office.printing.templates import grade_names, print_template
 from quorate_record.meetings import VoteDraft
 
@@ -48,7 +50,8 @@ def proxy_form(mailing: Mailing, language: str, name: str = "") -> str:
     """Return a member's form as HTML, or a blank one. It is empty unless proxies are allowed."""
     if not mailing.allows_proxies:
         return ""
-    gettext = translations(language).gettext
+    gettext = translations(language, mailing.conventions).gettext
+    unit = mailing.ballot.weight_unit if mailing.ballot else ""
     starts_us = mailing.ballot.opens_us if mailing.ballot else 0
     region = mailing.conventions.region
     return print_template("letters/proxy_form.html", language, mailing.conventions).render(
@@ -56,6 +59,8 @@ def proxy_form(mailing: Mailing, language: str, name: str = "") -> str:
         starts=format_time(mailing.local(starts_us), language, region=region) if starts_us else "",
         member=name,
         digest=wording_digest,
+        particulars=partial(Wording(language, mailing.conventions).particulars, weight_unit=unit),
+        majority_of=partial(needed_majority, gettext=gettext, weight_unit=unit),
         names_of=partial(display_names, gettext=gettext),
         grades_of=partial(grade_names, gettext=gettext),
     )

@@ -9,6 +9,7 @@ import shutil
 import tempfile
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import ExitStack
+from functools import cache
 from io import StringIO
 from pathlib import Path
 
@@ -16,6 +17,7 @@ from quorate_client.errors import local_error
 from quorate_client.files.io import write_error
 from quorate_common.files.writing import atomic_write, folder_entries, sync_folder
 from quorate_counting.shares import WeightUnit
+from quorate_office.letters.enclosures import enclosures_for
 from quorate_office.letters.mailing import PAPERS, Mailing
 from quorate_office.letters.news import News, NewsWriter
 from quorate_office.letters.proxy_form import proxy_form
@@ -116,12 +118,14 @@ def _common_fields(mailing: Mailing, wording: Wording, kind: str) -> dict[str, o
     words, _ = wording.reworded(mailing.text)
     own_words = words if has_room_for_words(mailing, wording) else ""
     pages = mailing.pages
+    notes, annex = _notes(mailing, wording, own_words) if kind in _WITH_AGENDA else ("", "")
     return {
         "organisation": mailing.organisation,
         "title": title,
         "text": wording,
         "own_words": own_words,
-        "notes": _notes(mailing, wording, own_words) if kind in _WITH_AGENDA else "",
+        "notes": notes,
+        "annex": annex,
         "opening": opening,
         "when": _when(mailing, wording, kind),
         "has_ended": ballot is not None and ballot.has_ended,
@@ -138,19 +142,27 @@ def _when(mailing: Mailing, wording: Wording, kind: str) -> str:
     return wording.cancelled(mailing) if kind == "cancellation" else wording.period(mailing)
 
 
-def _notes(mailing: Mailing, wording: Wording, own_words: str) -> str:
-    """Return what a restore has lost, and as much of a meeting's notes and agenda as fits."""
+def _notes(mailing: Mailing, wording: Wording, own_words: str) -> tuple[str, str]:
+    """Return what a restore has lost, and as much of a meeting's notes and agenda as fits.
+
+    A member must be able to read every candidate and majority without a phone. If those do not
+    fit, the second text is the whole agenda, for a sheet of its own.
+    """
     ballot = mailing.ballot
     if ballot is None:
-        return ""
+        return "", ""
     loss = " ".join(wording.loss(mailing))
     notes = ballot.notes
     if not fits_letter(_join_lines(loss, own_words, notes).strip()):
         notes = ""
-    agenda = wording.agenda(
-        ballot.agenda, fits=lambda text: fits_letter(_join_lines(own_words, notes, text))
-    )
-    return _join_lines(loss, notes, agenda)
+
+    def fits(agenda: str) -> bool:
+        return fits_letter(_join_lines(own_words, notes, agenda))
+
+    whole = wording.agenda(ballot)
+    if fits(whole) or not any(map(wording.particulars, ballot.agenda)):
+        return _join_lines(loss, notes, wording.agenda(ballot, fits)), ""
+    return _join_lines(loss, notes, wording.agenda_before_annex(ballot.agenda, fits)), whole
 
 
 def _join_lines(*texts: str) -> str:
@@ -160,7 +172,12 @@ def _join_lines(*texts: str) -> str:
 def _personal_fields(mailing: Mailing, wording: Wording, letter: Letter) -> Mapping[str, object]:
     """Return the template variables that differ between letters. Own keys mean no code."""
     server_links = list(mailing.server_links(letter).items())[:_SERVER_CODES]
+    enclosures = enclosures_for(mailing, wording, letter)
+    unit = mailing.ballot.weight_unit if mailing.ballot else ""
     return {
+        "enclosures": [
+            (enclosure, wording.particulars(enclosure.item, unit)) for enclosure in enclosures
+        ],
         "name": letter.display_name,
         "number": letter.number,
         "code": format_code(letter.code) if letter.code else "",
@@ -189,21 +206,26 @@ COLUMNS = (
     "display_name",
     "small_print",
 )
-"""The table's columns. `share`, `language`, `server_links` and `news` follow where they apply."""
+"""The table's columns. `share`, `language`, `server_links` and `news` follow where they apply.
+
+So does a meeting's `agenda`, and `item_3_code` and `item_3_link` if item 3 is open in advance.
+"""
 _BOM = "\ufeff"  # by which spreadsheets know UTF-8
 
 
-def write_table(
+def write_table(  # noqa: PLR0913 - what rows differ in
     mailing: Mailing,
     letters: Iterable[Letter],
     list_unit: str = "",
     languages: Mapping[str, str] | None = None,
     news: Mapping[str, str] | None = None,
+    *,
+    language: str = "en",
 ) -> Iterator[str]:
     """Yield CSV rows. The `link` column contains the code, and is suitable for a QR code.
 
     Letters without an election have their shares in `list_unit`. `languages` and the texts of
-    `news` are by login id.
+    `news` are by login id. A voter without a language has `language`.
     """
     unit = _share_unit(mailing, list_unit)
     columns = list(COLUMNS)
@@ -215,7 +237,12 @@ def write_table(
         columns.append("server_links")
     if news:
         columns.append("news")
+    columns += _meeting_columns(mailing)
     yield _BOM + _csv_row(columns)
+
+    @cache
+    def agenda_in(tag: str) -> str:
+        return Wording(tag, mailing.conventions).agenda(mailing.ballot) if mailing.ballot else ""
 
     common_cells = _common_cells(mailing)
     for letter in letters:
@@ -233,8 +260,31 @@ def write_table(
             "language": languages[letter.name] if languages else "",
             "server_links": " ".join(mailing.server_links(letter).values()),
             "news": news.get(letter.name, "") if news else "",
+            "agenda": agenda_in(languages[letter.name] if languages else language),
+            **_enclosed_cells(mailing, letter),
         }
         yield _csv_row(escape_formulas([cells[column] for column in columns]))
+
+
+def _meeting_columns(mailing: Mailing) -> list[str]:
+    if mailing.ballot is None or mailing.ballot.has_ended or not mailing.ballot.agenda:
+        return []
+    return ["agenda", *_enclosed_cells(mailing, reader=None)]
+
+
+def _enclosed_cells(mailing: Mailing, reader: Letter | None) -> dict[str, str]:
+    """Return the code and the link of each election in advance. Without an entry they are empty."""
+    cells: dict[str, str] = {}
+    for ballot in mailing.ballot.advance if mailing.ballot else ():
+        letter = ballot.letters.get(reader.name) if reader else None
+        code = ""
+        link = ""
+        if letter and letter.code:
+            code = format_code(letter.code)
+            link = mailing.about(ballot.election).link(letter)
+        cells[f"item_{ballot.item.number}_code"] = code
+        cells[f"item_{ballot.item.number}_link"] = link
+    return cells
 
 
 def _share_unit(mailing: Mailing, list_unit: str) -> WeightUnit:

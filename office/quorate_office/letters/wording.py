@@ -10,7 +10,7 @@ Translations are in `quorate_office.i18n`.
 """
 
 import math
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import partial
 
 from babel.lists import format_list
@@ -19,8 +19,9 @@ from markupsafe import Markup, escape
 
 from quorate_counting.definition import ELECTION_CODES
 from quorate_counting.display import visible
+from quorate_counting.people import elects_people
 from quorate_counting.publishing import markup
-from quorate_counting.publishing.sentences import decimal, format_weight
+from quorate_counting.publishing.sentences import decimal, display_names, format_weight
 from quorate_office.i18n import (
     LANGUAGES,
     USUAL_CONVENTIONS,
@@ -32,12 +33,14 @@ from quorate_office.i18n import (
     translations,
 )
 from quorate_office.i18n.plurals import inflect
-from quorate_office.letters.agenda import AgendaItem, one_line
+from quorate_office.letters.agenda import AgendaItem, needed_majority, one_line
 from quorate_office.letters.annulled import AnnulledElection
 from quorate_office.letters.mailing import LetterElection, Mailing
 from quorate_office.roll.codes_file import Letter
 from quorate_office.sealed.restored import REASON as RESTORE_REASON
 from quorate_record.meetings import guest_name
+
+_INDENT = "\n" + "\N{NO-BREAK SPACE}" * 4  # HTML would drop ordinary spaces
 
 TEXTS: Mapping[str, str] = {
     "locale": "en_GB",
@@ -90,6 +93,10 @@ TEXTS: Mapping[str, str] = {
     "meeting.no_vote": "{item} (no vote)",
     "meeting.secret": "{item} (secret vote)",
     "meeting.roll_call": "{item} (roll call)",
+    "meeting.candidates": "Candidates: {names}",
+    "meeting.options": "Options: {names}",
+    "meeting.in_advance": "You can vote on this item before the meeting.",
+    "meeting.annex": "The next sheet has the whole agenda.",
     "meeting.more": "Your link shows the whole agenda.",
     "meeting.absent": "I cannot come",
     "meeting.proxy": "If you cannot come, somebody can vote for you. Ask us for a proxy form.",
@@ -110,8 +117,23 @@ TEXTS: Mapping[str, str] = {
     "meeting.cancellation.subject": "Cancelled: {title}",
     "meeting.cancellation.text": "The meeting “{title}” is cancelled.",
     "meeting.cancelled": "It will not take place on {starts}.",
+    "meeting.cancelled_ballots": "Ballots that were cast in advance do not count.",
     "meeting.changed": "Please note these changes since we last wrote to you.",
     "meeting.without_vote": "Item without a vote",
+    # An election whose link goes out with a meeting's notice.
+    "advance.heading": "Vote now on item {number}: {title}",
+    "advance.text": (
+        "This election has its own link and code. Vote from home or at the meeting, until the "
+        "chair closes it. You vote once, and a proxy cannot vote for you."
+    ),
+    "advance.vote": "Vote on item {number}",
+    "advance.code": "Your code for item {number}",
+    "advance.no_entry": "You are not on this election's list of voters. Ask us to add you.",
+    "advance.sheet": "Your code for item {number} is on a separate sheet.",
+    "change.advance_open": "Voting on this item is now open.",
+    "change.advance_annulled": (
+        "The election in advance was annulled. Its earlier link and code no longer work."
+    ),
     "change.before": "Before: {text}",
     "change.now": "Now: {text}",
     "change.title": "Title",
@@ -532,7 +554,10 @@ class Wording:
         if mailing.ballot is None or not mailing.ballot.opens_us:
             return ""
         starts = self._local_time(mailing, mailing.ballot.opens_us)
-        return self.plain("meeting.cancelled", starts=starts)
+        sentences = [self.plain("meeting.cancelled", starts=starts)]
+        if any(item.draft.election for item in mailing.ballot.agenda):
+            sentences.append(self.plain("meeting.cancelled_ballots"))
+        return " ".join(sentences)
 
     def _annulled_counts(self, mailing: Mailing, election: AnnulledElection) -> list[str]:
         """Return what the count of an election, or those of a set's parts, had shown."""
@@ -577,27 +602,60 @@ class Wording:
             self.plain("restore.check"),
         ]
 
-    def agenda(self, items: Sequence[AgendaItem], fits: Callable[[str], bool]) -> str:
-        """Return a meeting's votes, one a line, without markup; "" if there are none.
+    def agenda(self, ballot: LetterElection, fits: Callable[[str], bool] = lambda _: True) -> str:
+        """Return a meeting's votes with their `particulars`, without markup; "" if it has none.
 
         If their whole wording is too long for `fits`, it has their titles, or only the first ones.
         """
-        if not items:
+        if not ballot.agenda:
             return ""
-        are_all_votes = all(item.draft.questions for item in items)
-        heading = self.plain("meeting.agenda" if are_all_votes else "meeting.items")
-        whole = "\n".join([heading, *self._agenda_lines(items, is_whole=True)])
+        heading = self._agenda_heading(ballot.agenda)
+        whole = "\n".join([heading, *self._agenda_entries(ballot, is_whole=True)])
         if fits(whole):
             return whole
-        pointer = self.plain("meeting.more")
+        entries = self._agenda_entries(ballot, is_whole=False)
+        return _first_that_fit(heading, entries, self.plain("meeting.more"), fits)
+
+    def agenda_before_annex(self, items: Sequence[AgendaItem], fits: Callable[[str], bool]) -> str:
+        """Return the titles that fit into a letter which has the `agenda` on another sheet."""
+        lines = self._agenda_lines(items, is_whole=False)
+        return _first_that_fit(
+            self._agenda_heading(items), lines, self.plain("meeting.annex"), fits
+        )
+
+    def particulars(self, item: AgendaItem, weight_unit: str = "") -> list[str]:
+        """Return an item's candidates and required majority, a line each, without markup."""
+        gettext = self._translations.gettext
+        questions = item.draft.questions
         lines: list[str] = []
-        for line in self._agenda_lines(items, is_whole=False):
-            if not fits("\n".join([heading, *lines, line, pointer])):
-                break
-            lines.append(line)
-        if lines:
-            return "\n".join([heading, *lines, pointer])
-        return pointer if fits(pointer) else ""
+        for question in questions:
+            own_lines: list[str] = []
+            if not question.counting_method.is_motion:
+                key = "meeting.candidates" if elects_people(question) else "meeting.options"
+                names = ", ".join(map(one_line, display_names(question, gettext)))
+                own_lines.append(self.plain(key, names=names))
+                if question.seats > 1:
+                    own_lines.append(self.plain("change.seats", seats=str(question.seats)))
+            if majority := needed_majority(question, gettext, weight_unit):
+                own_lines.append(" ".join(majority))
+            if own_lines and len(questions) > 1:
+                lines.append(one_line(question.text))
+            lines += own_lines
+        return lines
+
+    def _agenda_heading(self, items: Sequence[AgendaItem]) -> str:
+        are_all_votes = all(item.draft.questions for item in items)
+        return self.plain("meeting.agenda" if are_all_votes else "meeting.items")
+
+    def _agenda_entries(self, ballot: LetterElection, *, is_whole: bool) -> Iterator[str]:
+        """Yield each item's line, with its particulars indented below it."""
+        in_advance = {advance.item.number for advance in ballot.advance}
+        lines = self._agenda_lines(ballot.agenda, is_whole=is_whole)
+        for item, line in zip(ballot.agenda, lines, strict=True):
+            below = [] if item.publication else self.particulars(item, ballot.weight_unit)
+            if item.number in in_advance:
+                below.append(self.plain("meeting.in_advance"))
+            yield _INDENT.join([line, *below])
 
     def _agenda_lines(self, items: Sequence[AgendaItem], *, is_whole: bool) -> Iterator[str]:
         for number, item in enumerate(items, 1):
@@ -675,6 +733,20 @@ class Wording:
         unit = next(dividing, "duration-minute")
         amount = math.ceil(seconds / _DURATION_UNITS[unit])
         return escape(format_unit(amount, unit, locale=self._locale))
+
+
+def _first_that_fit(
+    heading: str, entries: Iterable[str], pointer: str, fits: Callable[[str], bool]
+) -> str:
+    """Return as many of an agenda's entries as fit, and a sentence that points to the whole."""
+    kept: list[str] = []
+    for entry in entries:
+        if not fits("\n".join([heading, *kept, entry, pointer])):
+            break
+        kept.append(entry)
+    if kept:
+        return "\n".join([heading, *kept, pointer])
+    return pointer if fits(pointer) else ""
 
 
 def _isolate(value: object) -> Markup:

@@ -16,6 +16,7 @@ from quorate_common.messages import Message
 from quorate_counting.definition import repeats_wording
 from quorate_counting.display import visible
 from quorate_office.i18n import translations
+from quorate_office.letters.enclosures import Enclosure, enclosures_for
 from quorate_office.letters.mailing import LetterElection, Mailing
 from quorate_office.letters.meeting_changes import Passage
 from quorate_office.letters.news import News, NewsWriter
@@ -76,6 +77,7 @@ class _Body:
     button: _Link
     absent: _Link
     facts: Sequence[tuple[str, str]]
+    enclosures: Sequence[Enclosure]
     notes: Sequence[str]
     server_links: Mapping[str, str]
     organisation: str
@@ -179,9 +181,7 @@ class Composer:
         if self._kind == Kind.CORRECTION:
             return [period]
         notes = visible(self._election.notes, keep="\n\t")
-        agenda = self._wording.agenda(
-            self._election.agenda, fits=lambda text: len(text) <= MAX_AGENDA_CHARS
-        )
+        agenda = self._wording.agenda(self._election, lambda text: len(text) <= MAX_AGENDA_CHARS)
         return [period, notes, agenda]
 
     def compose(
@@ -191,7 +191,7 @@ class Composer:
         *,
         addressee: str = "",
         is_requested: bool = False,
-        news_of: str = "",
+        news_of: str | None = None,
     ) -> Mail:
         """Return one voter's mail.
 
@@ -200,7 +200,7 @@ class Composer:
             address: where the mail goes.
             addressee: a name that begins the subject, for members who share an address.
             is_requested: somebody has asked for the mail at the portal.
-            news_of: for a preview, the login id of the member whose news it shows.
+            news_of: for a preview, the login id of the member whose news it shows, or "".
         """
         subject = one_line(self._subject)
         if addressee:
@@ -212,6 +212,10 @@ class Composer:
         proxy_link = self._mailing.proxy_link(letter.code) if has_code else ""
         small_print_url = self._mailing.small_print_url if self._kind.has_code else ""
         passages = self._news.passages(news_of or letter.name, proxy_link)
+        enclosures = list[Enclosure]()
+        if self._kind.has_code:
+            is_sample = news_of is not None
+            enclosures = enclosures_for(self._mailing, self._wording, letter, is_sample=is_sample)
         body = _Body(
             paragraphs=[
                 greeting,
@@ -224,6 +228,7 @@ class Composer:
             button=self._button(letter),
             absent=_Link(self._text("meeting.absent"), proxy_link),
             facts=[(self._text("letter.secret"), format_code(letter.code))] if has_code else [],
+            enclosures=enclosures,
             notes=self._notes(letter, has_proxy_link=bool(proxy_link), is_requested=is_requested),
             server_links=self._mailing.server_links(letter) if has_code else {},
             organisation=one_line(self._mailing.organisation),
@@ -238,6 +243,17 @@ class Composer:
         def link_text(link: _Link) -> str:
             return f"{link.label}{colon}\n{link.url}" if link.url else ""
 
+        def enclosure_text(enclosure: Enclosure) -> str:
+            lines = (
+                enclosure.heading,
+                enclosure.text,
+                link_text(_Link(enclosure.link_label, enclosure.link)),
+                f"{enclosure.code_label}{colon} {enclosure.code}" if enclosure.code else "",
+                *enclosure.reference,
+                link_text(_Link(body.small_print.label, enclosure.small_print)),
+            )
+            return "\n".join(line for line in lines if line)
+
         servers = [self._text("mail.servers"), *body.server_links.values()]
         blocks = (
             *body.paragraphs,
@@ -246,6 +262,7 @@ class Composer:
             link_text(body.button),
             link_text(body.absent),
             "\n".join(f"{label}{colon} {value}" for label, value in body.facts),
+            *map(enclosure_text, body.enclosures),
             *body.notes,
             "\n".join(servers) if body.server_links else "",
             body.organisation,
@@ -269,6 +286,7 @@ class Composer:
             link=body.button.url,
             absent=body.absent if body.absent.url else None,
             facts=body.facts,
+            enclosures=body.enclosures,
             notes=body.notes,
             server_links=body.server_links,
             server_links_label=self._text("mail.servers"),

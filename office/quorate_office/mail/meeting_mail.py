@@ -147,7 +147,8 @@ def _cancellation(directory: Directory, name: str) -> MeetingMail:
     known = mailings.known_editions([row for row in mailings.rows() if row.edition != CANCELLED])
     logins = frozenset(reader.login for reader in _readers(directory, edition, known))
     # The meeting's own list of members is gone, so the roll has the addresses.
-    election = replace(LetterElection.of_meeting(name, edition.terms), codes="", has_ended=True)
+    election = LetterElection.of_meeting(name, edition.terms)
+    election = replace(election, codes="", has_ended=True, agenda=list(edition.agenda.values()))
     return MeetingMail(election, News(edition), CANCELLED, readers=logins)
 
 

@@ -64,6 +64,10 @@ def meeting_participation(client: Client, name: str, items: Sequence[ItemResult]
             continue
         if vote.draft.secret and not terms.officers_see_voters:
             has_hidden_items = True
+        elif vote.has_own_election:
+            own_electorate = client.get_election(vote.election).electorate
+            voters = client.list_entries(own_electorate, voted_in=vote.election)
+            by_item[item.number] = frozenset(entry.name for entry in voters)
         else:
             by_item[item.number] = _members_with_ballot(client, electorate, name, vote.name)
     return Participation(by_item=by_item, has_hidden_items=has_hidden_items)

@@ -10,10 +10,12 @@ import json
 from collections.abc import Collection
 from functools import partial
 from pathlib import Path
+from types import MappingProxyType
 from typing import NamedTuple
 
 from quorate_office.letters.recipients import printed_numbers
 from quorate_office.mail.annulment_mail import CANCELLATION_LETTERS
+from quorate_office.mail.enclosing import EnclosedIds, log_enclosures
 from quorate_office.mail.mailings import Mailings
 from quorate_office.mail.meeting_mail import MeetingMail
 from quorate_office.mail.packs import Packs
@@ -42,7 +44,7 @@ The last parameter leaves out those who have an account to sign in with.
 class Printed(NamedTuple):
     """Letters for an election or a meeting, by login id. `identity` is as in `identity_of`.
 
-    `code_ids` has those of their codes, for `roll.code_log`.
+    `code_ids` and `enclosed` have those of their codes, for `roll.code_log`.
     """
 
     election: str
@@ -51,6 +53,7 @@ class Printed(NamedTuple):
     kind: Kind = Kind.INVITATION
     meeting: MeetingMail | None = None
     code_ids: Collection[bytes] = ()
+    enclosed: EnclosedIds = MappingProxyType({})
 
     def save(self, folder: Path, channel: Channel = Channel.PRINTED) -> None:
         """Add them to those that were printed before. Raises LocalError.
@@ -63,6 +66,7 @@ class Printed(NamedTuple):
     def _save(self, store: Store, channel: Channel) -> None:
         with store.transaction() as database:
             log_sent_ids(store, self.election, channel, self.code_ids)
+            log_enclosures(store, self.election, self.enclosed)
             sql = "SELECT number FROM json_each(?) CROSS JOIN members ON login = value"
             rows = store.query(sql, (json.dumps(list(self.logins)),))
             new_numbers = {number for (number,) in rows}

@@ -30,6 +30,7 @@ from quorate_office.letters.wording import Wording
 from quorate_office.mail.annulment_mail import require_invited
 from quorate_office.mail.audience import require_own_mail
 from quorate_office.mail.compose import Words
+from quorate_office.mail.enclosing import enclosed_ids, with_enclosures
 from quorate_office.mail.entries import address_book
 from quorate_office.mail.mailer import Mailer
 from quorate_office.mail.meeting_mail import MeetingMail, find_meeting_mail, find_topic
@@ -150,7 +151,12 @@ class Letters:
         """Yield the letters as CSV."""
         letters = self.recipients.letters
         return write_table(
-            self.mailing, letters, self.list_unit, self.languages, self._news_texts()
+            self.mailing,
+            letters,
+            self.list_unit,
+            self.languages,
+            self._news_texts(),
+            language=self.order.language,
         )
 
     def _news_texts(self) -> dict[str, str]:
@@ -250,6 +256,9 @@ def prepare_letters(client: Client | None, codes: CodeList, order: Order) -> Let
             message = Message(problem, code="letter-nobody", file=codes.path)
         raise NoLettersError(message, recipients.others)
 
+    logins = [letter.name for letter in recipients.letters]
+    if client and election:
+        election = with_enclosures(client, codes, election, logins)
     words = order.words or mailer.words(name or "", order.kind)
     mailing = Mailing(
         order.organisation,
@@ -261,13 +270,13 @@ def prepare_letters(client: Client | None, codes: CodeList, order: Order) -> Let
         conventions=mailer.organisation.conventions,
     )
     mailing = with_portal(with_servers(mailing), folder)
-    logins = [letter.name for letter in recipients.letters]
     printed = None
     if election and identity:
         has_codes = order.kind.has_code and not election.has_ended
         with_code = recipients.letters if has_codes else ()
         code_ids = [code_id(letter.code, letter.salt) for letter in with_code]
-        printed = Printed(election.name, identity, logins, order.kind, meeting, code_ids)
+        enclosed = enclosed_ids(election, with_code)
+        printed = Printed(election.name, identity, logins, order.kind, meeting, code_ids, enclosed)
     languages: dict[str, str] = {}
     if has_languages(codes):
         languages = {login: language_of(codes, login) or order.language for login in logins}

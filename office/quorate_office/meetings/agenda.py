@@ -2,11 +2,12 @@
 
 from pathlib import Path
 
-from quorate_client import ActionOutcome, Client, Meeting, MeetingVote, VoteResult
+from quorate_client import ActionOutcome, Client, Meeting, MeetingState, MeetingVote, VoteResult
 from quorate_client.errors import local_error
 from quorate_common.messages import Message
 from quorate_office.election_toml import require_true_candidates
 from quorate_office.elections.closing import Doubt
+from quorate_office.meetings.advance_rules import fixed_by_notice, require_suitable
 from quorate_office.meetings.amendments import note_rewording
 from quorate_office.meetings.doubts import Accepts, require_accepted
 from quorate_office.meetings.minutes_notes import forget_note
@@ -37,6 +38,7 @@ def add_vote(  # noqa: PLR0913 - a vote and its place
     if meeting.item(name):
         return VoteResult(ActionOutcome.DONE, name=name)
     require_true_candidates(draft.questions)
+    require_suitable(meeting.terms, [draft], meeting.state)
     position = min(position, MAX_MEETING_VOTES)
     result = client.put_vote(
         meeting.name, draft, name=name, position=position, act_id=action_id, answers_checked=True
@@ -94,6 +96,10 @@ def reword_vote(  # noqa: PLR0913 - a vote, its place, and what the officer saw
     old_digest = vote.draft.digest
     if seen not in {None, old_digest.hex()} and old_digest != draft.digest:
         raise MeetingRefused(ActionOutcome.DRAFT_CHANGED)
+    if vote.has_own_election and draft != vote.draft:
+        raise fixed_by_notice()
+    if not vote.has_own_election:
+        require_suitable(meeting.terms, [draft], meeting.state)
     require_true_candidates(with_new_choices(draft, vote))
     rewording = plan_rewording(client, folder, meeting, vote, draft)
     check_meaning(folder, rewording, is_correction=is_correction)
@@ -121,6 +127,12 @@ def show_vote(client: Client, meeting: str, name: str) -> None:
         require(client.show_vote(meeting, name))
 
 
+def show_closed(client: Client, meeting: Meeting, vote: MeetingVote) -> None:
+    """Put an election that was open in advance on the screen. Any other vote is there already."""
+    if vote.has_own_election and meeting.state == MeetingState.OPEN:
+        show_vote(client, meeting.name, vote.name)
+
+
 def remove_vote(
     client: Client, meeting: Meeting, name: str, folder: Path, *, accepts: Accepts | None = None
 ) -> None:
@@ -128,8 +140,15 @@ def remove_vote(
 
     `accepts` gets a doubt if it has instructions.
     """
-    vote = meeting.vote(name)
-    if vote and is_unopened(vote) and (count := count_instructions(folder, meeting, vote)):
+    vote = meeting.item(name)
+    if vote and vote.has_own_election:
+        raise fixed_by_notice()
+    if (
+        vote
+        and vote.draft.questions
+        and is_unopened(vote)
+        and (count := count_instructions(folder, meeting, vote))
+    ):
         warning = Message(f"{name}: this deletes the instructions of absent members ({count})")
         require_accepted(Doubt([warning], is_objection=False), accepts)
     require(client.delete_vote(meeting.name, name))

@@ -6,13 +6,14 @@ from typing import NamedTuple
 from quorate_client import ActionOutcome, Client, LocalError, MeetingState, NotFound
 from quorate_office.mail import mailings
 from quorate_office.mail.queue import MailQueue
-from quorate_office.meetings import guards, participants, secret
+from quorate_office.meetings import advance, guards, participants, secret
 from quorate_office.meetings.codes import follow_members
 from quorate_office.meetings.door import end_stale_proxies
 from quorate_office.meetings.doubts import Accepts, require_accepted
 from quorate_office.meetings.meeting_key import retire
 from quorate_office.meetings.proxy_requests import follow_meeting
 from quorate_office.meetings.refusals import MeetingRefused, require
+from quorate_office.meetings.votes import is_unopened
 from quorate_office.nominations.records import Source, SourceKind, forget_call
 from quorate_office.roll.credentials import CodeList, codes_in
 from quorate_office.roll.electorates.secret import delete_secrets
@@ -38,6 +39,8 @@ def begin_meeting(
     `accepts` gets any `guards.doubt_about_beginning`. Raises MeetingRefused and LocalError.
     """
     meeting = client.get_meeting(name)
+    if meeting.state == MeetingState.PLANNED:
+        advance.require_opened(meeting)
     require_accepted(guards.doubt_about_beginning(client, meeting), accepts)
     follow_members(client, codes, meeting)
     is_new = meeting.state != MeetingState.OPEN
@@ -61,6 +64,7 @@ def end_meeting(
     is_new = meeting.state != MeetingState.ENDED
     if is_new:
         guards.require_papers_finished(meeting)
+        advance.require_closed(meeting)
         if not force and (objection := guards.objection_to_ending(meeting)):
             raise LocalError(objection)
         if meeting.state == MeetingState.OPEN:
@@ -79,12 +83,16 @@ def end_meeting(
     if not meeting.is_attendance_deleted:
         events = client.list_attendance(name)
         participants.fixed_participants(client, folder, codes, meeting, events)
+    advance.confirm_results(client, folder, meeting)
     uncounted = secret.finish(client, folder, name)
     return Ending(is_new, uncounted)
 
 
 def delete_meeting(client: Client, folder: Path, name: str) -> None:
-    """Delete a meeting in which no vote has opened, and its secrets. Raises MeetingRefused."""
+    """Delete a meeting in which no vote has opened, and its secrets. Raises MeetingRefused.
+
+    The elections that have opened with its notice are annulled.
+    """
     try:
         meeting = client.get_meeting(name)
     except NotFound:
@@ -92,6 +100,9 @@ def delete_meeting(client: Client, folder: Path, name: str) -> None:
     terms = meeting.terms
     expect_change(folder)
     mailings.take_up_invitation(client, folder, meeting)  # so that its members can be told
+    # If the nodes are going to refuse the deletion, nothing may be annulled.
+    if all(is_unopened(vote) for vote in meeting.votes) and meeting.state != MeetingState.ENDED:
+        advance.annul_all(client, folder, meeting)
     require(client.delete_meeting(name))
     record_abandoned(folder, terms.meeting_id)
     retire(client, folder, name, terms)

@@ -18,13 +18,15 @@ from quorate_client import (
     InvalidRequest,
     LocalError,
     Meeting,
+    MeetingState,
     NotFound,
     validation,
 )
 from quorate_client.errors import local_error
 from quorate_office.election_toml import require_true_candidates
 from quorate_office.mail.mailings import take_up_invitation
-from quorate_office.meetings import roll_calls
+from quorate_office.meetings import advance, roll_calls
+from quorate_office.meetings.advance_rules import fixed_by_notice, require_suitable
 from quorate_office.meetings.codes import creating, follow_members
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.meetings.votes import is_unopened, with_new_choices
@@ -160,6 +162,7 @@ def change_meeting(
         vote: draft for vote, draft in drafts.items() if draft.digest != old_digests.get(vote)
     }
     _check_votes(client, known, changed)
+    require_suitable(terms, changed.values(), known.state if known else MeetingState.PLANNED)
     check_rules(terms, changed.values())
     if terms.paper and not terms.has_electorate:
         raise local_error(
@@ -186,6 +189,8 @@ def change_meeting(
     except (MeetingRefused, InvalidRequest, LocalError):
         _undo(client, name, known, terms, stored)
         raise
+    if known is not None:  # also if nothing has changed, so that a repeat finishes a postponement
+        advance.follow_start(client, known, terms)
     return warnings
 
 
@@ -203,6 +208,8 @@ def _check_votes(client: Client, known: Meeting | None, changed: Mapping[str, Vo
             with suppress(NotFound):
                 client.get_election(name)
                 raise _refusal(ActionOutcome.NAME_TAKEN, f"an election is called {name} already")
+        elif votes[name].has_own_election:
+            raise fixed_by_notice()
         elif not is_unopened(votes[name]):
             raise _refusal(
                 ActionOutcome.VOTE_OPENED, f"{name} has been opened, so it cannot change"

@@ -52,7 +52,7 @@ def _copy_agenda(original: Meeting, terms: MeetingTerms) -> list[VoteDraft]:
     Exclusions are left out: they name people, whose offices may have changed.
     """
     items = [
-        MeetingVote(item.name, replace(item.draft, excluded=()), VoteState.PREPARED)
+        MeetingVote(item.name, replace(item.draft, excluded=(), election=""), VoteState.PREPARED)
         for item in main_items(original)
     ]
     unopened = replace(original, votes=tuple(item for item in items if item.draft.questions))

@@ -72,6 +72,7 @@ def save_meeting(
     written = _settled(written, known)
     drafts = _drafts_with_exclusions(client, codes, written)
     drafts = _stating_withholding(client, written, known, drafts)
+    drafts = _naming_elections(known, drafts)
     terms = replace(written.terms, weighted=_rule_to_store(known, written))
     terms = with_unit_of(codes, terms) if known is None else _as_change_of(known, terms)
     if written.terms.weighted is False:
@@ -135,8 +136,10 @@ def _settled(written: WrittenMeeting, known: Meeting | None) -> WrittenMeeting:
         if vote.counts_ballots or not vote.draft.questions:
             votes.append(vote)
             continue
-        stored = None if known is None else known.vote(name)
-        stored_quorum = None if stored is None else stored.draft.questions[0].quorum
+        stored = None if known is None else known.item(name)
+        stored_quorum = None
+        if stored is not None and stored.draft.questions:
+            stored_quorum = stored.draft.questions[0].quorum
         [question] = vote.draft.questions
         quorum = settle_quorum(question.quorum, stored_quorum or terms.quorum)
         draft = replace(vote.draft, questions=(replace(question, quorum=quorum),))
@@ -167,6 +170,15 @@ def _stating_withholding(
                 drafts[name], data_format, count_every_ballot=False
             )
     return stated
+
+
+def _naming_elections(known: Meeting | None, drafts: _Drafts) -> dict[str, VoteDraft]:
+    """Return the drafts with the names that a notice has given their elections."""
+    named = dict(drafts)
+    for vote in known.advance_votes if known else ():
+        if vote.name in drafts and drafts[vote.name].in_advance:
+            named[vote.name] = replace(drafts[vote.name], election=vote.draft.election)
+    return named
 
 
 def _drafts_with_exclusions(
@@ -214,7 +226,7 @@ def _as_change_of(known: Meeting, terms: MeetingTerms) -> MeetingTerms:
 
 def _stating_one_vote_each(known: Meeting | None, drafts: _Drafts) -> dict[str, VoteDraft]:
     """Let the drafts say that they count by heads. One that is stored as it is stays unchanged."""
-    stored_digests = {vote.name: vote.draft.digest for vote in known.votes} if known else {}
+    stored_digests = {vote.name: vote.draft.digest for vote in known.agenda} if known else {}
     stated = dict(drafts)
     for name, draft in drafts.items():
         if weighting.weighting_of(draft) is None and draft.digest != stored_digests.get(name):

@@ -54,7 +54,7 @@ def require_no_other_vote(meeting: Meeting, name: str) -> None:
 def objection_to_ending(meeting: Meeting) -> Message | None:
     """Return why the meeting should not end yet, or None."""
     unfinished = [
-        vote.name for vote in meeting.votes if vote.state in {VoteState.OPEN, VoteState.CLOSED}
+        vote.name for vote in meeting.agenda if vote.state in {VoteState.OPEN, VoteState.CLOSED}
     ]
     if not unfinished:
         return None

@@ -42,6 +42,7 @@ from quorate_counting.rules import Presence
 from quorate_counting.shares import WeightUnit
 from quorate_office.elections.closing import Doubt
 from quorate_office.meetings import doubts, exclusions, guards, votes
+from quorate_office.meetings.advance_rules import NOT_IN_HALL
 from quorate_office.meetings.codes import follow_members
 from quorate_office.meetings.later_changes import changes_since, have_members_changed
 from quorate_office.meetings.members import MeetingMembers
@@ -144,6 +145,8 @@ def hands_name(vote: str) -> str:
 
 def objection_to_hands(meeting: Meeting, vote: MeetingVote) -> Message | None:
     """Return why a vote of this kind cannot be a show of hands."""
+    if vote.draft.in_advance:
+        return NOT_IN_HALL
     if vote.draft.secret:
         text = "a secret vote cannot be a show of hands, which everybody sees"
         return Message(text, code="hands-secret")

@@ -22,6 +22,7 @@ from typing import NamedTuple
 from quorate_client import ActionOutcome, Client, NotDone, NotFound
 from quorate_client.errors import local_error
 from quorate_client.files.io import read_file, write_file, writing
+from quorate_office.meetings.advance_rules import require_room_for_tellers
 from quorate_office.relay.links import Contact, Contacts
 from quorate_office.sealed.election_key import (
     ElectionKey,
@@ -102,10 +103,13 @@ def prepare(client: Client, folder: Path, meeting: str) -> Charter:
 
     The trustees are the tellers who were invited from this folder, or else this machine alone.
     """
-    terms = client.get_meeting(meeting).terms
+    current = client.get_meeting(meeting)
+    terms = current.terms
     if terms.charter:
         return charter_of(terms)
     invited = list_tellers(client, folder, terms)
+    if invited:
+        require_room_for_tellers(current)
     waiting = ", ".join(teller.name for teller in invited if teller.keys is None)
     if waiting:
         raise local_error(
@@ -176,7 +180,7 @@ def forget_backup(folder: Path, terms: MeetingTerms) -> None:
 
 
 def _backup_file(folder: Path, terms: MeetingTerms) -> Path:
-    return ElectionKey.at(folder, terms.meeting_id).path.with_suffix(".backup")
+    return ElectionKey.at(folder, terms.meeting_id).backup_path
 
 
 def restore_key(folder: Path, terms: MeetingTerms, backup: bytes, words: str) -> None:
@@ -204,7 +208,10 @@ def invite_tellers(  # noqa: PLR0913 - the tellers, and where their links lead
     `site` is the address of the voting site. The same tellers keep their links, unless `renew` is
     set. Otherwise the links made before stop working. With no `names`, there are no tellers.
     """
-    terms = client.get_meeting(meeting).terms
+    current = client.get_meeting(meeting)
+    terms = current.terms
+    if names:
+        require_room_for_tellers(current)
     names = [" ".join(name.split()) for name in names]
     contacts = _read_contacts(folder, terms)
     if renew or not names or list(contacts.trustees) != names:

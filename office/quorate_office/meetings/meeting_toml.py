@@ -45,7 +45,7 @@ _FIELDS = (
     "roll_call",
     "questions",
 )
-_VOTE_FIELDS = ("title", "secret", "roll_call", "small", "excluded", "vote")
+_VOTE_FIELDS = ("title", "secret", "roll_call", "small", "excluded", "vote", "in_advance")
 _KINDS: Mapping[type, str] = {
     bool: "true or false",
     int: "a whole number",
@@ -91,6 +91,7 @@ text = "Who shall chair the cooperative?"
 choices = ["Ann Archer", "Ben Bold", "Cyn Cole"]
 majority = { more_than = "1/2" }   # or else a run-off
 secret = true
+# in_advance = true                # voting opens with the notice; it needs `starts`
 
 # [[questions]]
 # text = "Any other business"
@@ -209,13 +210,16 @@ def _parse_vote(
     if title and (problem := legibility_error(title)):
         raise ElectionFileError((*place, "title"), problem)
     secret = _read_value(table, place, "secret", default=False)
-    roll_call = _read_value(table, place, "roll_call", default=terms.roll_call and not secret)
+    in_advance = _read_value(table, place, "in_advance", default=False)
+    is_usually_roll_call = terms.roll_call and not (secret or in_advance)
+    roll_call = _read_value(table, place, "roll_call", default=is_usually_roll_call)
     if roll_call and secret:
         problem = "cannot be used with secret = true: it publishes who voted how; remove one"
         raise ElectionFileError((*place, "roll_call"), problem)
 
     draft = draft_of(question, title=title, secret=secret, weighted=weighted)
     draft = replace(draft, count_every_ballot=secret and small == "accept", roll_call=roll_call)
+    draft = replace(draft, in_advance=in_advance)
     names = [str(name) for name in excluded]
     ambiguities = list(find_ambiguities(question, table, draft.title))
     return WrittenVote(_as_stored(draft, place), names, small, _counts_ballots(table), ambiguities)

@@ -1,6 +1,6 @@
 """A meeting's votes in words, each with the chair's next step."""
 
-from collections.abc import Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import NamedTuple
 
 from quorate_client import Meeting, MeetingVote, SealedElection, SealedStage
@@ -21,6 +21,7 @@ from quorate_office.elections.runoff import needs_runoff
 from quorate_office.meetings import guards, votes, weighting
 from quorate_office.meetings.amendments import Outcome, outcome_of
 from quorate_office.publishing import describe_irregularities
+from quorate_office.votes.advance import advance_definition
 from quorate_office.votes.agenda_numbers import amended_number, vote_numbers
 
 
@@ -29,6 +30,20 @@ class CountedVote(NamedTuple):
 
     publication: Publication
     sealed: SealedElection | None
+
+
+class OwnElection(NamedTuple):
+    """What only the election of an item knows, once voting has opened with the notice.
+
+    Attributes:
+        entitled: the number of its voters.
+        withdrawn: the candidates who have withdrawn, as indexes of the choices, by question id.
+        lacks_backup: its key is at this desk, and no backup of it was saved.
+    """
+
+    entitled: int
+    withdrawn: Mapping[str, Collection[int]]
+    lacks_backup: bool
 
 
 class Item(NamedTuple):
@@ -47,6 +62,7 @@ class Item(NamedTuple):
         has_rare_weights: some were withheld for their weight, so a repeat could count them.
         amends: the number of the motion that it amends, or "".
         as_amendment: what its result means, if it is an amendment.
+        advance: the state of its own election, once that has opened with the notice.
     """
 
     number: str
@@ -66,6 +82,7 @@ class Item(NamedTuple):
     may_review: bool = False
     amends: str = ""
     as_amendment: Outcome = Outcome.UNDECIDED
+    advance: OwnElection | None = None
 
 
 def describe_notes(counted: CountedVote, gettext: Translate) -> list[str]:
@@ -135,7 +152,10 @@ def _label(vote: MeetingVote) -> str:
 
 def _describe_all_rules(meeting: Meeting, vote: MeetingVote, gettext: Translate) -> list[str]:
     sentences = list[str]()
-    for question in vote.draft.questions:
+    questions = vote.draft.questions
+    if vote.draft.in_advance:  # its quorum is not that of the hall
+        questions = advance_definition(vote.draft, meeting.terms).questions
+    for question in questions:
         sentences += describe_vote_limits(question, gettext)
         sentences += describe_rules(
             question,

@@ -70,7 +70,7 @@ def _copy_draft(draft: VoteDraft) -> VoteDraft:
     questions = tuple(
         replace(question, quorum=_within_reach(question.quorum)) for question in draft.questions
     )
-    return replace(draft, questions=questions, excluded=())
+    return replace(draft, questions=questions, excluded=(), election="")
 
 
 def _within_reach(quorum: Quorum | None) -> Quorum | None:
@@ -98,7 +98,7 @@ def _break_off(client: Client, folder: Path, meeting: Meeting) -> None:
     if not any(vote.opened_us for vote in meeting.votes):
         delete_meeting(client, folder, meeting.name)
         return
-    for vote in meeting.votes:
+    for vote in meeting.agenda:
         if vote.state in {VoteState.OPEN, VoteState.CLOSED}:
-            manage.annul(client, folder, look_up(client, vote.name), "Practice")
+            manage.annul(client, folder, look_up(client, vote.election), "Practice")
     end_meeting(client, folder, codes_in(folder), meeting.name, force=True)

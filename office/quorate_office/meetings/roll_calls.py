@@ -1,6 +1,6 @@
 """Which of a meeting's votes are roll calls, unless the officer chooses for one vote.
 
-Rule 1. A secret vote is never a roll call.
+Rule 1. A secret vote is never a roll call, nor is one that opens with the notice.
 Rule 2. A new vote follows the meeting's terms. An amendment follows its motion, unless that is
         secret.
 Rule 3. Only a vote's draft decides. When the terms change, the unopened votes follow them.
@@ -39,5 +39,6 @@ def follow_terms(
         return drafts
     for vote in filter(is_unopened, meeting.votes):
         draft = drafts.get(vote.name, vote.draft)
-        drafts[vote.name] = replace(draft, roll_call=roll_call and not draft.secret)
+        may_name_voters = not (draft.secret or draft.in_advance)
+        drafts[vote.name] = replace(draft, roll_call=roll_call and may_name_voters)
     return drafts

@@ -248,10 +248,26 @@ def _open_ballots(
 ) -> None:
     """Open the ballots with the chair's key. A restored key has no paper to compare with."""
     definition = election.definition
+    if not definition.meeting:
+        _open_with_own_key(client, folder, election)
+        return
     with unlock(folder, terms) as session:
         signing_log = session.signing_log.section(definition.e.hex())
         trustee = TrusteeSession(session.keys, definition.election_id, signing_log)
         key_holder.open_ballots(client, [folder], election, trustee, never_opened=True)
+
+
+def _open_with_own_key(client: Client, folder: Path, election: SealedElection) -> None:
+    """Open the ballots of an election that has opened with the notice."""
+    key = ElectionKey.at(folder, election.definition.election_id)
+    if not key.exists or key.needs_words():
+        raise local_error(
+            "this election's key is not here, or needs its passphrase; count it with "
+            "`quorate election open`",
+            code="advance-key-elsewhere",
+        )
+    with key.unlock() as trustee:
+        key_holder.open_ballots(client, [folder], election, trustee, never_opened=key.is_tracked)
 
 
 def finish(client: Client, folder: Path, meeting: str) -> list[str]:

@@ -29,8 +29,9 @@ from quorate_counting.questions import Question
 from quorate_counting.rules import Majority
 from quorate_counting.write_ins import with_new_names
 from quorate_office.elections import manage
-from quorate_office.elections.closing import doubt_about_closing
+from quorate_office.elections.closing import Doubt, ballots_missing, doubt_about_closing
 from quorate_office.elections.runoff import require_runoff, runoff_questions
+from quorate_office.meetings.advance_rules import NOT_IN_HALL
 from quorate_office.meetings.codes import follow_members
 from quorate_office.meetings.doubts import Accepts, doubt_about_opening, require_accepted
 from quorate_office.meetings.guards import (
@@ -44,11 +45,14 @@ from quorate_office.meetings.secret import open_secret_vote, prepare
 from quorate_office.network.lan import require_https
 from quorate_office.nominations.checks import require_candidates
 from quorate_office.publishing import find_publication
+from quorate_office.results.seats import note_new_vote
 from quorate_office.roll.credentials import CodeList
 from quorate_office.sealed import actions
 from quorate_office.terms import require_vote_weighting
+from quorate_office.votes.advance import in_hall, standing_draft
 from quorate_office.votes.agenda_numbers import vote_numbers
 from quorate_office.votes.lookup import look_up, look_up_or_none
+from quorate_office.votes.vote import Vote
 from quorate_record.meetings import VoteDraft
 
 MAX_TITLE_CHARS = 120
@@ -177,9 +181,9 @@ def current_vote(meeting: Meeting) -> MeetingVote | None:
 
 def upcoming_vote(meeting: Meeting) -> MeetingVote | None:
     """Return the vote in debate, or one whose opening was interrupted, or the first prepared."""
-    if meeting.shown:
+    if meeting.shown and not meeting.shown.draft.in_advance:
         return meeting.shown
-    unopened = [vote for vote in meeting.votes if is_unopened(vote)]
+    unopened = [vote for vote in meeting.votes if is_unopened(vote) and not vote.draft.in_advance]
     for vote in unopened:
         if vote.state == VoteState.OPENING:
             return vote
@@ -233,6 +237,8 @@ def open_vote(  # noqa: PLR0913 - a vote, what the chair saw, and the officer's 
     current = client.get_meeting(meeting)
     require_papers_finished(current)
     vote = find_vote(current, which) if which else _due_vote(current)
+    if vote.draft.in_advance:
+        raise LocalError(NOT_IN_HALL)
     if seen not in {None, vote.draft.digest.hex()}:
         raise MeetingRefused(ActionOutcome.DRAFT_CHANGED)
     is_new = is_unopened(vote)
@@ -252,6 +258,7 @@ def open_vote(  # noqa: PLR0913 - a vote, what the chair saw, and the officer's 
     elif vote.state != VoteState.OPEN:
         text = f"{vote.name}: this vote is over; you can repeat it; see `quorate meeting repeat`"
         raise MeetingRefused(ActionOutcome.VOTE_OPENED, Message(text, code="vote-over"))
+    note_new_vote(client, folder, vote.name)
     current = client.get_meeting(meeting)
     vote = find_vote(current, vote.name)
     return Opening(current, vote, is_new, lacks_quorum(current, vote))
@@ -282,8 +289,11 @@ def close_vote(
         raise _still_opening(vote)
     if vote.state != VoteState.OPEN:
         return
-    closing = look_up(client, vote.name, as_officer=True)
-    require_accepted(doubt_about_closing(client, closing), accepts)
+    closing = look_up(client, vote.election, as_officer=True)
+    doubt = doubt_about_closing(client, closing)
+    if vote.has_own_election:
+        doubt = _with_missing_ballots(doubt, closing)
+    require_accepted(doubt, accepts)
     result = manage.close(client, closing, despite_objection=True)
     if result.outcome != ActionOutcome.ELECTION_CLOSED:
         require(result)
@@ -291,10 +301,24 @@ def close_vote(
         follow_meeting(client, folder)
 
 
+def _with_missing_ballots(doubt: Doubt | None, election: Vote) -> Doubt | None:
+    """Add to the doubt about closing an election in advance that members have yet to vote."""
+    part = election.leading
+    entitled = part.turnout.eligible
+    missing = entitled - part.turnout.voted - part.paper.marks
+    if missing <= 0:
+        return doubt
+    warnings = doubt.messages if doubt else ()
+    return Doubt([*warnings, ballots_missing(missing, entitled)], is_objection=False)
+
+
 def annul_vote(
     client: Client, folder: Path, name: str, reason: str, *, is_replaced: bool = False
 ) -> None:
-    """Annul a vote. A plain one without ballots is prepared again. Raises MeetingRefused."""
+    """Annul a vote's `election`. A plain one without ballots is prepared again.
+
+    Raises MeetingRefused.
+    """
     vote = look_up_or_none(client, name)
     result = ActionResult(ActionOutcome.ELECTION_NOT_FOUND)
     if vote is not None:
@@ -330,7 +354,7 @@ def open_runoff(  # noqa: PLR0913 - as `open_vote`
     original = _closed_vote(current, which)
     publication = None
     if original.state == VoteState.PUBLISHED:
-        publication = find_publication(client, original.name)
+        publication = find_publication(client, original.election)
     if publication is None:
         raise local_error(f"{original.name}: nothing is counted yet", code="vote-uncounted")
     require_runoff(publication)
@@ -340,7 +364,7 @@ def open_runoff(  # noqa: PLR0913 - as `open_vote`
     ]
     questions = runoff_questions(counted)
     title = gettext("Run-off: %(title)s") % {"title": title_for(original.draft.title)}
-    draft = replace(original.draft, title=title, questions=questions)
+    draft = replace(in_hall(original.draft), title=title, questions=questions)
     name = add_after(client, current, original, runoff_name(original.name), draft)
     return open_vote(client, folder, meeting, name, codes=codes, accepts=accepts)
 
@@ -363,7 +387,7 @@ def open_repeat(  # noqa: PLR0913 - those of a run-off, and one choice
     current = client.get_meeting(meeting)
     original = _closed_vote(current, which)
     title = gettext("Repeat: %(title)s") % {"title": title_for(original.draft.title)}
-    draft = replace(original.draft, title=title)
+    draft = replace(in_hall(standing_draft(client, original)), title=title)
     if count_every_ballot:
         draft = replace(draft, count_every_ballot=True, withhold_rare_weights=False)
     name = add_after(client, current, original, repeat_name(original.name), draft)

@@ -4,6 +4,8 @@ Ending a meeting confirms its secret votes, except those that write-ins leave un
 them is confirmed once it is reviewed: by the officer's own program, or else by any running desk.
 """
 
+from collections.abc import Iterable
+
 from quorate_client import (
     ActionOutcome,
     Client,
@@ -20,10 +22,10 @@ from quorate_office.sealed import actions
 def votes_awaiting_review(client: Client, meeting: Meeting) -> list[str]:
     """Return the names of the votes that are undecided until their write-ins are reviewed."""
     names: list[str] = []
-    for vote in _published_with_write_ins(meeting):
-        publication = find_publication(client, vote.name)
+    for vote in _published_with_write_ins(meeting.agenda):
+        publication = find_publication(client, vote.election)
         if publication is not None and publication.awaits_review:
-            names.append(vote.name)
+            names.append(vote.election)
     return names
 
 
@@ -35,7 +37,7 @@ def confirm_reviewed(client: Client, meeting: Meeting) -> bool:
     if meeting.state != MeetingState.ENDED:
         return False
     are_all_final = True
-    for vote in _published_with_write_ins(meeting):
+    for vote in _published_with_write_ins(meeting.votes):
         if not vote.sealed:
             continue
         election = client.get_sealed_election(vote.name, e=vote.sealed)
@@ -49,8 +51,8 @@ def confirm_reviewed(client: Client, meeting: Meeting) -> bool:
     return are_all_final
 
 
-def _published_with_write_ins(meeting: Meeting) -> list[MeetingVote]:
-    published = [vote for vote in meeting.votes if vote.state == VoteState.PUBLISHED]
+def _published_with_write_ins(votes: Iterable[MeetingVote]) -> list[MeetingVote]:
+    published = [vote for vote in votes if vote.state == VoteState.PUBLISHED]
     return [
         vote for vote in published if any(question.write_ins for question in vote.draft.questions)
     ]

@@ -14,7 +14,7 @@ from collections.abc import Collection, Iterable, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from quorate_client import Client, NotFound, QuorateError
+from quorate_client import Client, NotFound, QuorateError, VoteState
 from quorate_client.acting import acting_officer
 from quorate_client.sealed.definition import added_voters
 from quorate_counting.definition import ELECTION_CODES
@@ -123,7 +123,12 @@ def record_all_shown(folder: Path, way: Way) -> None:
 def _parts_of(client: Client, codes: CodeList, name: str) -> Sequence[Electorate]:
     """Return the electorates that the codes of this election are for."""
     electorate = find_electorate(client, codes, name) if name else None
-    return whole_electorate(electorate).parts if electorate else ()
+    parts = list(whole_electorate(electorate).parts) if electorate else []
+    if electorate and electorate.is_meeting:  # its notice and its door also give these out
+        for vote in client.get_meeting(electorate.name).advance_votes:
+            if vote.state == VoteState.OPEN:
+                parts += _parts_of(client, codes, vote.election)
+    return parts
 
 
 def count_at_desk(client: Client, folder: Path, name: str, *, is_hosted: bool) -> Disclosed:

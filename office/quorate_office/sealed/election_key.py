@@ -126,6 +126,11 @@ class ElectionKey:
         return self.path.parent.parent
 
     @property
+    def backup_path(self) -> Path:
+        """Where the desk keeps the backup that it has made of a key without typed words."""
+        return self.path.with_suffix(".backup")
+
+    @property
     def _log(self) -> Path:
         return self.path.with_suffix(".signed")
 

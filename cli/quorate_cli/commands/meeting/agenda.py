@@ -59,6 +59,7 @@ from quorate_office.meetings.votes import (
     items_meant_by,
     retitled,
 )
+from quorate_office.votes.advance import in_hall
 from quorate_office.votes.agenda_numbers import amended_number, renumbering_warning, vote_numbers
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_record.meetings import VoteDraft
@@ -69,6 +70,7 @@ _ADVICE = {
     "seats-unstated": "give --seats {stated}, or --seats 1",
     "yes-no-candidates": "leave out --candidate to put a motion",
 }
+_IN_ADVANCE = "Voting opens with the notice, in an election of its own."
 _ROLL_CALL = "The minutes say how each member voted."
 
 CandidatesOption = Annotated[
@@ -204,6 +206,7 @@ def add(  # noqa: PLR0913 - a vote has that many properties
             help=f"{_ROLL_CALL} Default: as the meeting, or as the motion that it amends.",
         ),
     ] = None,
+    in_advance: Annotated[bool, typer.Option("--in-advance", help=_IN_ADVANCE)] = False,
     no_vote: Annotated[bool, typer.Option("--no-vote", help="An item without a vote.")] = False,
     exclude: ExcludeOption = None,
     position: PositionOption = None,
@@ -225,7 +228,9 @@ def add(  # noqa: PLR0913 - a vote has that many properties
     """
     options = _ballot_fields(votes, max_per_candidate, max_yes, write_ins=write_ins)
     options |= _answer_fields(yes_answer, no_answer, abstain_answer)
-    has_rules = any([candidates, seats, majority, casting_vote, secret, roll_call, exclude])
+    has_rules = any(
+        [candidates, seats, majority, casting_vote, secret, roll_call, exclude, in_advance]
+    )
     has_weighting = weighted is not None or count_every_ballot is not None
     if no_vote and (has_rules or has_weighting or method or options):
         raise typer.BadParameter("--no-vote takes no rules for a vote; leave them out")
@@ -246,7 +251,8 @@ def add(  # noqa: PLR0913 - a vote has that many properties
             amends = _motion_before_place(meeting, amends)
         excluded = _member_numbers(client, codes, name, exclude)
         draft = draft_of(question, secret=secret, excluded=excluded)
-        if roll_call is None:
+        draft = replace(draft, in_advance=in_advance)
+        if roll_call is None and not in_advance:
             motion = find_item(meeting, amends) if amends else None
             roll_call = roll_calls.inherited(meeting, motion, secret=secret)
         draft = _with_roll_call(draft, roll_call=roll_call)
@@ -320,6 +326,9 @@ def reword(  # noqa: PLR0913 - a vote has that many properties
     roll_call: Annotated[
         bool | None, typer.Option("--roll-call/--no-roll-call", help=_ROLL_CALL)
     ] = None,
+    in_advance: Annotated[
+        bool | None, typer.Option("--in-advance/--in-meeting", help=_IN_ADVANCE)
+    ] = None,
     weighted: WeightedOption = None,
     count_every_ballot: RareWeightsOption = None,
     exclude: ExcludeOption = None,
@@ -340,7 +349,7 @@ def reword(  # noqa: PLR0913 - a vote has that many properties
     options |= _answer_fields(yes_answer, no_answer, abstain_answer)
     changes = _question_fields(text, candidates, seats, majority, base) | options
     has_rules = any([candidates, seats, options, majority, secret, roll_call, weighted, exclude])
-    find = find_vote if has_rules else find_item
+    find = find_vote if has_rules or in_advance else find_item
     with settings.client() as client:
         meeting = client.get_meeting(name)
         vote = find(meeting, vote_name(client, name, which))
@@ -354,6 +363,7 @@ def reword(  # noqa: PLR0913 - a vote has that many properties
         if secret is not None:
             usual_roll_call = roll_calls.after_change(meeting, draft, secret=secret)
             draft = replace(draft, secret=secret, roll_call=usual_roll_call)
+        draft = _with_advance(meeting, draft, in_advance=in_advance)
         draft = _with_roll_call(draft, roll_call=roll_call)
         if weighted is not None:
             draft = weighting.weigh(meeting, draft, weighted=weighted)
@@ -475,6 +485,16 @@ def _with_roll_call(draft: VoteDraft, *, roll_call: bool | None) -> VoteDraft:
             "--not-secret and --no-roll-call"
         )
     return draft
+
+
+def _with_advance(meeting: Meeting, draft: VoteDraft, *, in_advance: bool | None) -> VoteDraft:
+    """Return the draft with the mark. A roll call that it only has from the meeting gives way."""
+    if in_advance is False:
+        return in_hall(draft)
+    if not (in_advance or draft.in_advance):
+        return draft
+    has_own_roll_call = draft.roll_call and not meeting.terms.roll_call
+    return replace(draft, in_advance=True, roll_call=has_own_roll_call)
 
 
 def _must_choose(client: Client, meeting: Meeting, draft: VoteDraft) -> bool:

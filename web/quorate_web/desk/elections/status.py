@@ -98,7 +98,7 @@ class ElectionStatus(Status):
     def is_invited(self) -> bool:
         """Whether every voter has been sent a mail or a letter."""
         turnout = self.vote.turnout or Turnout()
-        if self.vote.meeting:  # a meeting's vote needs no invitation
+        if self.vote.meeting or self.mail.is_enclosed:  # the meeting's notice invites to it
             return True
         if self.uninvited:
             return False
@@ -117,7 +117,8 @@ class ElectionStatus(Status):
     def has_begun_inviting(self) -> bool:
         """Whether any member has been sent a mail or a letter, or has voted."""
         has_ballots = any(part.turnout.voted for part in self.vote.standing)
-        return has_ballots or bool(self.mail.batches or self.mail.letters_printed)
+        mail = self.mail
+        return has_ballots or bool(mail.batches or mail.letters_printed or mail.is_enclosed)
 
     @property
     def is_practice(self) -> bool:
@@ -132,7 +133,7 @@ class ElectionStatus(Status):
     @property
     def is_told(self) -> bool:
         """Whether the members have been sent the result. A meeting hears it in the hall."""
-        return self.mail.results_sent or bool(self.vote.meeting)
+        return self.mail.results_sent or bool(self.vote.meeting) or self.mail.is_enclosed
 
     @property
     def may_forget_mail(self) -> bool:

@@ -36,6 +36,7 @@ from quorate_office.votes.vote import Vote
 from quorate_web.desk.account_log import record
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.mail.mail_state import site_for, subject_of, uses_lasting_codes
+from quorate_web.desk.meetings.advance import open_with_notice
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.desk.state import DeskSite, keep_recent
@@ -175,6 +176,8 @@ async def write(ctx: DeskContext) -> Response:
     errors = [FieldError(name, text) for name, text in REQUIRED.items() if not form.text(name)]
     if errors:
         return await _show_form(ctx, form, *errors)
+    if page := await open_with_notice(ctx, form.value("election"), parse_order(form, desk).kind):
+        return page
     folder = None
     try:
         prepared = await _prepare(desk, form)
@@ -189,14 +192,14 @@ async def write(ctx: DeskContext) -> Response:
     batch = secrets.token_urlsafe(9)
     keep_recent(ctx.officer_state.letter_forms, batch, form.fields)
     skipped = prepared.recipients.others
-    page = PrintedPage(
+    printed_page = PrintedPage(
         prepared=prepared,
         election_name=form.value("election"),
         batch=batch,
         folder=folder,
         skipped=[(error_text(reason), names) for reason, names in skipped.items()],
     )
-    return ctx.render_page(page)
+    return ctx.render_page(printed_page)
 
 
 def _field_of(error: LocalError) -> str:

@@ -36,6 +36,7 @@ from quorate_web.desk.mail.mail_state import (
     uses_lasting_codes,
 )
 from quorate_web.desk.mail.portal_state import PortalLack, portal_for, portal_lack
+from quorate_web.desk.meetings.advance import open_with_notice
 from quorate_web.desk.paging import TablePage, fetch_page
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
@@ -358,6 +359,8 @@ async def _send(ctx: DeskContext, topic: Topic, form: WriteForm) -> Response:
     if not (confirmed(ctx) or topic.is_practice):
         unsure = FieldError("sure", lazy("Tick the box to confirm that you want to send it."))
         return await _show(ctx, topic, unsure, is_editing=form.words is not None)
+    if page := await open_with_notice(ctx, topic.election.meeting, topic.kind):
+        return page
     state = await mail_state(ctx, topic.election)
     # A form that is submitted twice must continue its reminder, and not begin another.
     is_fresh_form = form.latest_batch_id == str(state.latest_id(topic.kind))

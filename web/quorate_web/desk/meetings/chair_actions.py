@@ -171,8 +171,9 @@ async def close_vote(ctx: DeskContext) -> Response | None:
 
     meeting = await read_meeting(ctx)
     counts.start(meeting)
-    if meeting.current and meeting.current.awaits_paper:
-        return redirect("/paper/count", name=vote.name)
+    await ctx.desk.run(lambda client: agenda.show_closed(client, meeting, vote))
+    if votes.find_vote(meeting, vote.name).awaits_paper:
+        return redirect("/paper/count", name=vote.election)
     return None
 
 
@@ -192,7 +193,9 @@ async def annul(ctx: DeskContext) -> None:
     require_confirmed(ctx)
     vote = votes.opened_vote(await read_meeting(ctx), ctx.form.value("vote"))
     reason = ctx.form.value("reason")
-    await ctx.desk.run(lambda client: votes.annul_vote(client, ctx.desk.folder, vote.name, reason))
+    await ctx.desk.run(
+        lambda client: votes.annul_vote(client, ctx.desk.folder, vote.election, reason)
+    )
 
 
 @meeting_action("/meeting")

@@ -14,8 +14,10 @@ from starlette.routing import Route
 
 from quorate_client import Meeting, MeetingSummary
 from quorate_counting.definition import ELECTION_CODES
-from quorate_office.letters.mailing import LetterElection
+from quorate_office.letters.enclosures import Enclosure, enclosures_for
+from quorate_office.letters.wording import Wording
 from quorate_office.meetings import door as office_door
+from quorate_office.meetings.advance_codes import notice_for
 from quorate_office.meetings.door_lists import PeopleDetails, read_people_details
 from quorate_office.meetings.members import MeetingMembers, is_guest, is_scanned
 from quorate_office.printing.qr_code import qr_svg
@@ -94,6 +96,8 @@ class ShownCodePage(Page):
     code: str = field(repr=False)
     link: str = field(repr=False)
     picture: str = field(repr=False)
+    enclosures: Sequence[Enclosure]
+    """The codes for the elections that have opened with the notice."""
     is_lasting: bool
     """Whether the code also works outside this meeting."""
     is_secret: bool = True
@@ -185,15 +189,17 @@ async def show_code(ctx: DeskContext) -> Response:
         if member is None:
             raise DeskError(_UNKNOWN)
         organisation = mailer_for(ctx.desk, meeting.terms.groups).organisation
-        mailing = organisation.mailing(LetterElection.of_meeting(meeting.name, meeting.terms))
         letter = office_door.show_code(directory, meeting, member)
+        mailing = organisation.mailing(notice_for(directory, meeting, member, letter.name))
         link = mailing.link(letter)
+        enclosures = enclosures_for(mailing, Wording(organisation.language), letter)
         return ShownCodePage(
             meeting=meeting,
             member=member,
             code=format_code(letter.code),
             link=link,
             picture=qr_svg(link),
+            enclosures=enclosures,
             is_lasting=meeting.terms.codes != ELECTION_CODES and not is_guest(member),
         )
 

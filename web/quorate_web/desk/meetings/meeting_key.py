@@ -25,6 +25,7 @@ from quorate_web.desk.elections.key_backup import (
     send_backup,
     sent_backup,
 )
+from quorate_web.desk.meetings import advance
 from quorate_web.desk.meetings.meeting_request import (
     MeetingPage,
     back_to,
@@ -59,6 +60,8 @@ class SecretVotesPage(MeetingPage):
 async def secret_votes(ctx: DeskContext) -> Response:
     """Show the setup, or the fingerprint with the key's backup or its restoring."""
     meeting = await read_meeting(ctx)
+    if vote := ctx.query("vote"):  # an election in advance has a key of its own
+        return await advance.show_key(ctx, meeting, vote)
     folder = ctx.desk.folder
     terms = meeting.terms
     key = await ctx.desk.run(lambda client: secret.read_key_status(client, folder, meeting))
@@ -109,6 +112,8 @@ async def invite_tellers(ctx: DeskContext) -> None:
 async def save_backup(ctx: DeskContext) -> Response:
     """Send the spare, or the key under the words that the page shows or once showed."""
     meeting = await read_meeting(ctx)
+    if vote := ctx.form.value("vote"):
+        return await advance.save_backup(ctx, meeting, vote)
     words = ctx.form.value("words")
     folder = ctx.desk.folder
     terms = meeting.terms

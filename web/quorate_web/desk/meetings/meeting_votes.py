@@ -17,6 +17,8 @@ from quorate_client import (
 )
 from quorate_counting.definition import MAX_TITLE_BYTES
 from quorate_office.meetings import agenda, roll_calls, weighting
+from quorate_office.meetings.advance import require_markable
+from quorate_office.meetings.advance_rules import fixed_by_notice
 from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.meetings.rewording import (
@@ -26,6 +28,7 @@ from quorate_office.meetings.rewording import (
     plan_rewording,
 )
 from quorate_office.meetings.votes import find_item, is_unopened, open_vote, retitled, title_for
+from quorate_office.votes.advance import in_hall
 from quorate_office.votes.agenda_numbers import new_vote_name, vote_numbers
 from quorate_record.formats.meeting_vote import MIN_BALLOTS
 from quorate_record.meetings import VoteDraft
@@ -113,6 +116,7 @@ class VoteForm:
     """Whether it is an item without a vote."""
     title: str
     secret: bool
+    in_advance: bool
     roll_call: bool | None
     """None if the officer has left it as the form offered it."""
     excluded: Sequence[str]
@@ -132,6 +136,7 @@ def parse_vote_form(form: DeskForm) -> VoteForm:
         is_item=form.value("kind") == "item",
         title=" ".join(form.value("title").split()),
         secret=form.is_set("secret"),
+        in_advance=form.is_set("in_advance"),
         roll_call=_read_roll_call(form),
         excluded=form.lines("excluded"),
         weighted=read_weighted(form),
@@ -166,6 +171,8 @@ async def form(ctx: DeskContext) -> Response:
         offered = {"amends": [amends], **_roll_call_fields(roll_call=is_roll_call)}
         return await _show(ctx, meeting, {**filled, **offered})
     vote = find_item(meeting, ctx.query("vote"))
+    if vote.has_own_election:
+        raise fixed_by_notice()
     if not is_unopened(vote):
         raise MeetingRefused(ActionOutcome.VOTE_OPENED)
     names = await read_names(ctx, meeting, vote.draft.excluded)
@@ -207,6 +214,7 @@ def _fields_of(
     usual_title = title_for(draft.questions[0].text) if draft.questions else ""
     fields = {
         "excluded": "\n".join(sorted(excluded)),
+        "in_advance": "yes" if draft.in_advance else "",
         "kind": "" if draft.questions else "item",
         "replaces": draft.digest.hex(),
         "secret": "yes" if draft.secret else "",
@@ -411,7 +419,9 @@ async def _vote_draft(
         title = retitled(old.draft, questions[0].text)
     check_length("title", title, MAX_TITLE_BYTES)
     roll_call = submitted.roll_call
-    if roll_call is None and old:
+    if roll_call is None and submitted.in_advance:
+        roll_call = False
+    elif roll_call is None and old:
         roll_call = roll_calls.after_change(meeting, old.draft, secret=submitted.secret)
     elif roll_call is None:
         motion = meeting.vote(submitted.amends)
@@ -426,14 +436,26 @@ async def _vote_draft(
         excluded = await with_members(ctx, meeting, find_excluded)
     except LocalError as error:
         raise FormError(FieldError("excluded", describe_error(error))) from None
-    return replace(
-        old.draft if old else VoteDraft(title, questions),
+    draft = replace(
+        in_hall(old.draft) if old else VoteDraft(title, questions),
         title=title,
         questions=questions,
         secret=submitted.secret,
+        in_advance=submitted.in_advance,
         roll_call=roll_call,
         excluded=tuple(sorted(excluded)),
     )
+    if draft.in_advance:
+        await _check_advance(ctx, meeting, draft)
+    return draft
+
+
+async def _check_advance(ctx: DeskContext, meeting: Meeting, draft: VoteDraft) -> None:
+    """Raise FormError if a vote cannot open with the notice."""
+    try:
+        await ctx.desk.run(lambda client: require_markable(client, ctx.desk.folder, meeting, draft))
+    except LocalError as error:
+        raise FormError(FieldError("in_advance", describe_error(error))) from None
 
 
 def _with_weighting(meeting: Meeting, draft: VoteDraft, *, weighted: bool | None) -> VoteDraft:

@@ -7,7 +7,8 @@ result off the screen.
 from quorate_client import GetResultsOutcome, Meeting, MeetingState, MeetingVote, VoteState
 from quorate_counting.decision import awaits_casting_vote
 from quorate_office.meetings import votes
-from quorate_office.meetings.overview import CountedVote, Item, describe_vote
+from quorate_office.meetings.advance_key import lacks_backup
+from quorate_office.meetings.overview import CountedVote, Item, OwnElection, describe_vote
 from quorate_office.publishing import read_publication
 from quorate_web.desk.request import DeskContext
 
@@ -31,14 +32,28 @@ async def read_item(ctx: DeskContext, meeting: Meeting, vote: MeetingVote) -> It
     if vote.state == VoteState.PUBLISHED:
         counted = await _read_result(ctx, vote)
         # A dispute or a remark adds a sentence to a result that is cached already.
-        if counted and vote is meeting.current and meeting.terms.has_electorate:
-            election = await ctx.client.get_election(vote.name)
+        is_current = vote is meeting.current and meeting.terms.has_electorate
+        if counted and (is_current or vote.has_own_election):
+            election = await ctx.client.get_election(vote.election)
             known = counted.publication.corrections
             has_new_dispute = election.corrections.disputed != known.disputed.voters
             has_new_remark = len(election.corrections.remarks) != len(known.remarks)
             if has_new_dispute or has_new_remark:
                 counted = await _read_result(ctx, vote, cached=False)
-    return describe_vote(meeting, vote, counted, ctx.gettext)
+    item = describe_vote(meeting, vote, counted, ctx.gettext)
+    if not vote.has_own_election:
+        return item
+    return item._replace(advance=await _read_own_election(ctx, vote))
+
+
+async def _read_own_election(ctx: DeskContext, vote: MeetingVote) -> OwnElection:
+    details = await ctx.client.get_election_details(vote.election)
+    folder = ctx.desk.folder
+    return OwnElection(
+        entitled=details.election.turnout.eligible,
+        withdrawn=details.withdrawn,
+        lacks_backup=await ctx.desk.run(lambda client: lacks_backup(client, folder, vote)),
+    )
 
 
 async def _read_result(
@@ -46,18 +61,18 @@ async def _read_result(
 ) -> CountedVote | None:
     """Return a published result. It is cached, unless an officer can still change it."""
     cache = ctx.desk.state.of(_Results)
-    key = (vote.name, vote.opened_us)
+    key = (vote.election, vote.opened_us)
     if cached and key in cache:
         return cache[key]
 
-    results = await ctx.client.get_results(vote.name)
+    results = await ctx.client.get_results(vote.election)
     if results.outcome != GetResultsOutcome.AVAILABLE:
         return None
-    details = await ctx.client.get_election_details(vote.name)
+    details = await ctx.client.get_election_details(vote.election)
     sealed = None
     if vote.sealed:
-        sealed = await ctx.client.get_sealed_election(vote.name, e=vote.sealed)
-    publication = read_publication(vote.name, results, details, sealed=sealed)
+        sealed = await ctx.client.get_sealed_election(vote.election, e=vote.sealed)
+    publication = read_publication(vote.election, results, details, sealed=sealed)
     counted = CountedVote(publication, sealed)
 
     is_tied = any(awaits_casting_vote(question, result) for question, result in publication.counted)
