@@ -229,6 +229,9 @@ class ActionOutcome(Outcome):
     AWAITS_WRITE_INS = 100
     WRITE_INS_REVIEWED = 101
     NOT_HELD = 110
+    DOCUMENT_EXISTS = 120
+    DOCUMENT_NOT_FOUND = 121
+    TOO_MANY_DOCUMENTS = 122
 
 
 class SetCreatorsOutcome(Outcome):

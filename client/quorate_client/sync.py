@@ -121,6 +121,7 @@ class Client:
     announce_election = _blocking(AsyncClient.announce_election)
     announce_sealed = _blocking(AsyncClient.announce_sealed)
     annul_election = _blocking(AsyncClient.annul_election)
+    attach_document = _blocking(AsyncClient.attach_document)
     authenticate = _blocking(AsyncClient.authenticate)
     backup = _blocking(AsyncClient.backup)
     begin_meeting = _blocking(AsyncClient.begin_meeting)
@@ -162,6 +163,7 @@ class Client:
     get_attachment = _blocking(AsyncClient.get_attachment)
     get_creators = _blocking(AsyncClient.get_creators)
     get_definition = _blocking(AsyncClient.get_definition)
+    get_document = _blocking(AsyncClient.get_document)
     get_draft = _blocking(AsyncClient.get_draft)
     get_election = _blocking(AsyncClient.get_election)
     get_election_details = _blocking(AsyncClient.get_election_details)
@@ -214,6 +216,7 @@ class Client:
     plan_erasure = _blocking(AsyncClient.plan_erasure)
     post_notice = _blocking(AsyncClient.post_notice)
     publish_results = _blocking(AsyncClient.publish_results)
+    list_documents = _blocking(AsyncClient.list_documents)
     put_attachment = _blocking(AsyncClient.put_attachment)
     put_commit_part = _blocking(AsyncClient.put_commit_part)
     put_draft = _blocking(AsyncClient.put_draft)
@@ -257,6 +260,7 @@ class Client:
     voter_by_code = _blocking(AsyncClient.voter_by_code)
     wait_results = _blocking(AsyncClient.wait_results)
     withdraw_candidate = _blocking(AsyncClient.withdraw_candidate)
+    withdraw_document = _blocking(AsyncClient.withdraw_document)
     withdraw_election = _blocking(AsyncClient.withdraw_election)
 
     def watch_election(

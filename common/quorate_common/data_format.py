@@ -59,6 +59,7 @@ class DataFormat(enum.IntEnum):
     Members get hashes in place of rare votes, and a hosted desk keeps its keys' passphrases.
     An election that is annulled keeps its published result.
     The audit log has the changes of committees, and the committee of each decision.
+    Meetings and elections have documents.
     """
 
 

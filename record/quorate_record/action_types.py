@@ -15,6 +15,7 @@ from collections.abc import Callable, Mapping
 from datetime import UTC, datetime, timedelta
 from typing import NamedTuple, cast
 
+from quorate_common.attachments import MAX_DOCUMENT_BYTES, MAX_FILE_NAME_BYTES, is_file_name
 from quorate_common.data_format import DataFormat
 from quorate_proto.signing.confusables import MAX_NAME_BYTES
 from quorate_proto.signing.electorate import MAX_NOTICE_BYTES
@@ -77,6 +78,23 @@ class Remark(NamedTuple):
 
     name: str
     text: str
+
+
+class AttachDocument(NamedTuple):
+    """Attach the PDF file with this hash to a meeting, an agenda item, an election or a set."""
+
+    name: str
+    file_name: str
+    sha256: bytes
+    size: int
+
+
+class WithdrawDocument(NamedTuple):
+    """Withdraw the document that has this file name and hash."""
+
+    name: str
+    file_name: str
+    sha256: bytes
 
 
 class Dispute(NamedTuple):
@@ -390,6 +408,8 @@ UnsealedAction = (
     | Annul
     | Delete
     | Remark
+    | AttachDocument
+    | WithdrawDocument
     | Resume
     | Erase
     | Setting
@@ -457,6 +477,26 @@ def _parse_draft(fields: FieldReader) -> PutDraft:
         name=_read_name(fields),
         definition=_read_optional_hash(fields, "definition"),
         replaces=_read_optional_hash(fields, "replaces"),
+    )
+
+
+def _parse_document(fields: FieldReader) -> AttachDocument:
+    file_name = fields.text("file", MAX_FILE_NAME_BYTES)
+    if not is_file_name(file_name):
+        raise fields.error("file", 'must be a plain file name that ends with ".pdf"')
+    return AttachDocument(
+        name=_read_name(fields),
+        file_name=file_name,
+        sha256=fields.data("sha256", _HASH_BYTES),
+        size=fields.integer("size", 1, MAX_DOCUMENT_BYTES),
+    )
+
+
+def _parse_withdraw_document(fields: FieldReader) -> WithdrawDocument:
+    return WithdrawDocument(
+        name=_read_name(fields),
+        file_name=fields.text("file", MAX_FILE_NAME_BYTES),
+        sha256=fields.data("sha256", _HASH_BYTES),
     )
 
 
@@ -800,6 +840,15 @@ ACTION_TYPES: Mapping[str, ActionType] = {
         _("discarded the list of voters of an unannounced election"),
         lambda fields: DropElectorate(fields.data("id", ID_BYTES)),
         since=DataFormat.V6,
+    ),
+    # Documents.
+    "document": ActionType(
+        _("attached the document %(file)s to %(name)s"), _parse_document, since=DataFormat.V10
+    ),
+    "withdraw-document": ActionType(
+        _("withdrew the document %(file)s from %(name)s"),
+        _parse_withdraw_document,
+        since=DataFormat.V10,
     ),
     # Sets of elections.
     "set": ActionType(

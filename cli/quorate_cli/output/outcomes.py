@@ -182,6 +182,12 @@ MESSAGES = {
         "once it is confirmed; see `quorate election show`"
     ),
     "TOO_MANY_REMARKS": "the result has 20 remarks, and no more are allowed",
+    "DOCUMENT_EXISTS": (
+        "a document with this file name or content is attached there; none is ever replaced, so "
+        "withdraw it first, with `quorate document withdraw`"
+    ),
+    "DOCUMENT_NOT_FOUND": "there is no such document, or it is withdrawn already",
+    "TOO_MANY_DOCUMENTS": "100 documents are allowed, withdrawn ones included",
     "HAS_NOT_CAST": "nobody has voted with this code; see `quorate election replace-code`",
     "ALREADY_DISPUTED": "this ballot is disputed already",
     "TOO_MANY_LATECOMERS": "the election allows no more members to be added",

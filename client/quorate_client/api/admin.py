@@ -20,7 +20,7 @@ from quorate_client import validation
 from quorate_client.acting import acting_officer
 from quorate_client.api.base import A, Listing, O
 from quorate_client.api.status import StatusApi
-from quorate_client.errors import NotDone, NotFound, Unknown
+from quorate_client.errors import NotDone, NotFound, Unknown, Unsupported
 from quorate_client.keys import OfficerKey, load_former_key, load_officer_key
 from quorate_client.models import (
     ActionOutcome,
@@ -35,6 +35,7 @@ from quorate_client.models import (
 )
 from quorate_client.transport.call import Call, Method
 from quorate_client.validation import MAX_PAGE_SIZE
+from quorate_common.data_format import NEEDS_FORMAT_10, DataFormat
 from quorate_common.messages import Message
 from quorate_counting.definition import Definition, DefinitionError
 from quorate_proto.clock_advice import CLUSTER_CLOCK_AHEAD
@@ -123,6 +124,15 @@ class AdminApi(StatusApi):
         warnings = _read_warnings(response)
         reason = CLUSTER_CLOCK_AHEAD if response.cluster_clock_ahead else response.refused_because
         return ActionResult(outcome, response.annulled_because, warnings, reason)
+
+    async def _check_format_10(self) -> None:
+        """Raise Unsupported if the cluster has not enabled data format 10."""
+        try:
+            status = await self.cluster_status()
+        except NotDone:
+            return  # the node's own refusal stands
+        if all(node.format < DataFormat.V10 for node in status.nodes):
+            raise Unsupported(NEEDS_FORMAT_10)
 
     async def _choose_signing_key(self, fields: Mapping[str, object]) -> OfficerKey:
         """Return the registrar's key, or the former one that a restored sealed election needs."""

@@ -10,25 +10,23 @@ result of decrypting their layer. A meeting uses `make_charter` once, to fix its
 may be repeated on any machine until they are known to be done.
 """
 
-import time
-from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from hashlib import sha256
 from secrets import token_bytes
-from typing import TypeVar
 from unicodedata import normalize
 
 from cryptography import x509
 from cryptography.hazmat.primitives.serialization import Encoding
-from grpc import aio
 
 from quorate_client import validation
 from quorate_client.api.admin import AdminApi
+from quorate_client.api.attachments import MIN_UPLOAD_TIMEOUT_S, AttachmentApi
 from quorate_client.api.audit_log import AuditLogApi, AuditLogReader, load_authorities
 from quorate_client.api.base import ANY_SUBJECT
 from quorate_client.api.roll import RollApi
-from quorate_client.errors import NotDone, NotFound, Unknown, local_error
+from quorate_client.errors import NotFound, local_error
 from quorate_client.keys import load_officer_key
 from quorate_client.models import ActionResult, WrittenElection
 from quorate_client.profile import OFFICER_ROLES
@@ -40,10 +38,9 @@ from quorate_client.sealed.definition import (
     build_secret_vote,
     names_authority,
 )
-from quorate_client.transport.call import Call, Failure, classify_error, trailing_metadata
-from quorate_client.transport.channels import NotConnected
+from quorate_client.transport.call import Call
 from quorate_client.transport.routes import Route
-from quorate_client.validation import MAX_PAGE_SIZE, new_request_id
+from quorate_client.validation import MAX_PAGE_SIZE
 from quorate_counting.definition import MEMBERS
 from quorate_counting.definition import Definition as PlainDefinition
 from quorate_proto.signing.actions import ID_BYTES
@@ -65,15 +62,12 @@ from quorate_record.formats.setup import Accept
 from quorate_record.formats.signed_messages import Head, Signed, Signer, signatures_json
 from quorate_record.meetings import EntitledSet
 
-T = TypeVar("T")
-
 CHUNK_BYTES = 64 << 10
-MIN_UPLOAD_TIMEOUT_S = 60.0  # a node audits the upload, and a majority stores it
 _AUDITED_BYTES_PER_S = 20_000  # even a busy node audits an upload this fast
 ASK_OTHERS_S = 5.0  # the timeout for asking every node for a missing receipt key
 
 
-class SealedAdminApi(AuditLogApi, RollApi, AdminApi):
+class SealedAdminApi(AttachmentApi, AuditLogApi, RollApi, AdminApi):
     """Calls that set up a sealed election, and that upload trustees' openings and notes.
 
     Anyone may send an opening or a note to any node, and repeat it.
@@ -440,43 +434,6 @@ class SealedAdminApi(AuditLogApi, RollApi, AdminApi):
             extra_s=total_bytes / _AUDITED_BYTES_PER_S,
         )
         return bytes(response.step)
-
-    async def _upload(
-        self, route: Route, send: Callable[[aio.Channel, float], Awaitable[T]], extra_s: float = 0
-    ) -> T:
-        """Send a stream to one node after another, until one has accepted it.
-
-        `send` takes a channel and the seconds that are left. `extra_s` adds to the minimum timeout.
-        """
-        # An upload waits for one node at a time. This quick call finds one that answers, and
-        # `route.health` may then prefer it.
-        await self.get_roll_head()
-        deadline = time.monotonic() + max(self._timeout_s, MIN_UPLOAD_TIMEOUT_S + extra_s)
-        untried = list(route.health.endpoints)
-        all_definite = True
-        failure = Failure(definite=True, reason="no node has answered")
-        while untried:
-            left_s = deadline - time.monotonic()
-            if left_s <= 0:
-                break
-            endpoint = route.health.best(untried)
-            untried.remove(endpoint)
-            try:
-                async with route.channels.ready(endpoint) as lease:
-                    response = await send(lease.channel, left_s)
-                    route.health.answered(endpoint)
-                    return response
-            except aio.AioRpcError as error:
-                failure = classify_error(error, trailing_metadata(error))
-            except NotConnected as error:
-                failure = Failure(definite=True, reason=error.diagnosis.reason)
-            if not failure.definite:
-                all_definite = False
-            route.health.failed(endpoint, time.monotonic())
-
-        if all_definite:
-            raise NotDone(f"{failure.reason}; try again")
-        raise Unknown(f"{failure.reason}; repeat the upload, which is safe", new_request_id())
 
     async def put_note(self, what: str, said: Mapping[str, object]) -> None:
         """Upload a signed note for the log.

@@ -47,7 +47,7 @@ MAX_VOTE_BYTES = MAX_DEFINITION_BYTES + MAX_MESSAGE_BYTES
 # A sealed ballot: the padded vote, 48 bytes for each trustee's layer of encryption, and 256 bytes
 # for a key, a signature and the election hash.
 MAX_SEALED_BYTES = MAX_PADDED + 48 * MAX_TRUSTEES + 256
-MAX_UPLOAD_BYTES = 64 * 1024 + MAX_MESSAGE_BYTES  # one chunk of a trustee's upload
+MAX_UPLOAD_BYTES = 64 * 1024 + MAX_MESSAGE_BYTES  # one chunk of a streamed file
 MAX_BATCH_BYTES = 64 * 1024  # up to 850 ballots; 400 delay other calls by about 10 ms
 MAX_BATCH_BALLOTS = 1000  # more fit into a message only if they are incomplete
 MAX_LIST_ITEMS = max(MAX_GROUPS, MAX_CHOICES)
@@ -135,6 +135,7 @@ _METHODS_BY_COST = {
         "GetDraft",
         "ListAnswers",
         "GetAttachment",
+        "ListDocuments",
         "GetRelay",
         "GetEntitled",
         "ListAttendance",
@@ -154,6 +155,7 @@ _METHODS_BY_COST = {
         "WatchElection",
         "WatchElections",
         "FetchRecord",
+        "FetchDocument",
         "ServerReflectionInfo",
     ),
 }
@@ -188,6 +190,7 @@ _LARGER_METHODS = {
     "PutNote": MethodLimits(CostClass.WRITING, MAX_OBJECT_BYTES + MAX_MESSAGE_BYTES),
     "PutOpening": _UPLOAD,
     "PutRecord": _UPLOAD,
+    "PutDocument": _UPLOAD,
     "ListVoters": MethodLimits(CostClass.LISTING, MAX_LARGE_MESSAGE_BYTES),  # 1,000 names
     "CountWriteIns": MethodLimits(CostClass.LISTING, MAX_LARGE_MESSAGE_BYTES),
     "PlanErasure": MethodLimits(CostClass.LISTING, 4 * MAX_MESSAGE_BYTES),

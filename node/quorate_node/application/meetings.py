@@ -25,6 +25,7 @@ import grpc
 from quorate_counting.answers import SPOILT, SPOILT_PACKED, unpack_with_names
 from quorate_counting.questions import Question
 from quorate_counting.rules import Presence
+from quorate_node.application.documents import list_message
 from quorate_node.application.erasure import find_erased
 from quorate_node.application.queries import fit_page
 from quorate_node.auth import audience
@@ -41,6 +42,7 @@ from quorate_replication.state import limits
 from quorate_replication.state.ballot_box.contest import ContestBox, roll_call_key
 from quorate_replication.state.ballot_box.sealed import SealedBox
 from quorate_replication.state.collections import Page, SortedView, paginate
+from quorate_replication.state.commands.documents import documents_of
 from quorate_replication.state.commands.meetings import (
     check_proxy,
     entitled_set,
@@ -173,6 +175,7 @@ class MeetingApplication:
                 current="" if current_vote is None else current_vote.name,
                 members_only=meeting.access.members_only,
                 shown=meeting.shown,
+                documents=list_message(documents_of(state, name)).SerializeToString(),
             )
             if meeting.began_us:
                 response.begin_time.FromMicroseconds(meeting.began_us)

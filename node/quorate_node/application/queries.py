@@ -77,6 +77,7 @@ from quorate_replication.state.commands.annulments import Annulment, annulment_o
 from quorate_replication.state.commands.corrections import Summary, corrections_of
 from quorate_replication.state.commands.decisions import withdrawn_from
 from quorate_replication.state.commands.deletion import check_deletion, expire_us, finish_us
+from quorate_replication.state.commands.documents import documents_of
 from quorate_replication.state.commands.election_sets import announced_parts
 from quorate_replication.state.commands.electorates import elections_of
 from quorate_replication.state.commands.erasure import has_erased_ballot
@@ -198,6 +199,8 @@ class ElectionView:
     members_only: bool = False
     corrections: Summary | None = None
     """What officers have changed since the announcement. None in lists."""
+    documents: int = 0
+    """How many documents its readers can fetch. 0 in lists."""
     restore: Restore | None = None
     """The restore from a backup that affected it, if any."""
     is_held: bool = False
@@ -369,6 +372,7 @@ def find(state: Elections, name: str, reader: Reader) -> ElectionView | None:
         withdrawn=withdrawn_from(state, election),
         announced_us=state.audit_log.time_of(election.request_id) if is_announced else 0,
         corrections=corrections_of(state, election),
+        documents=sum(document.has_file for document in documents_of(state, election.name)),
         annulment=annulment_of(state, election),
     )
 

@@ -4,6 +4,7 @@ import asyncio
 import functools
 import logging
 from collections.abc import AsyncIterator, Callable, Coroutine, Iterable, Sized
+from contextlib import suppress
 from typing import Any, NoReturn, ParamSpec, TypeVar, cast
 
 import grpc
@@ -39,6 +40,8 @@ DEADLINE_SHARE = 0.9  # a call uses this much of the client's time, so its respo
 MIN_REQUEST_ID_BYTES = 16
 MAX_PAGE = 1000
 DEFAULT_PAGE = 100
+MAX_DRAINED_MESSAGES = 256
+DRAIN_TIMEOUT_S = 2.0
 MAX_OFFSET_DIGITS = 16  # in a page token that is an offset or a voter's number
 NANOS_PER_SECOND = 10**9
 INVALID_TIME_US = limits.LATEST_US + 1  # out of range, so the state machine rejects it
@@ -109,6 +112,18 @@ async def write_within(context: Context, response: object, timeout_s: float, why
         raise Refusal(grpc.StatusCode.DEADLINE_EXCEEDED, why) from None
     except grpc.aio.InternalError:  # for example, a client that wanted only a record's hash
         raise Refusal(grpc.StatusCode.UNAVAILABLE, "the client has hung up") from None
+
+
+async def drain(upload: AsyncIterator[object]) -> None:
+    """Read and discard the rest of an upload, within limits.
+
+    gRPC hides the reason for a refusal from a client that is still writing.
+    """
+    with suppress(TimeoutError):
+        async with asyncio.timeout(DRAIN_TIMEOUT_S):
+            for _ in range(MAX_DRAINED_MESSAGES):
+                if await anext(upload, None) is None:
+                    return
 
 
 def outcome_table(enum: Any, **renamed: str) -> dict[Outcome, Any]:  # noqa: ANN401 - any protobuf enum

@@ -70,6 +70,7 @@ def election_message(view: ElectionView, *, officer: bool = False) -> pb.Electio
         electorate=view.electorate,
         members_only=view.members_only,
         corrections=_corrections_message(view.corrections),
+        documents=view.documents,
         restore=None if view.restore is None else _restore_message(view.restore),
         held=view.is_held,
         incomplete=view.lacking is not None,

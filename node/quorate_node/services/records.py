@@ -16,7 +16,7 @@ members' copy, and only if they ask for it: an older program would take it for a
 
 import asyncio
 from collections.abc import AsyncIterator, Callable
-from contextlib import closing, suppress
+from contextlib import closing
 
 import grpc
 
@@ -32,6 +32,7 @@ from quorate_node.services.common import (
     Context,
     OfficerAuthorizer,
     call_timeout,
+    drain,
     unary_rpc,
     write_within,
 )
@@ -45,8 +46,6 @@ MAX_DOWNLOADS = 50
 MAX_DOWNLOADS_PER_CONNECTION = 2
 MAX_UPLOADS = 4
 MAX_UPLOADS_PER_CONNECTION = 1
-MAX_DRAINED_MESSAGES = 256
-DRAIN_TIMEOUT_S = 2.0
 _NEEDS_OFFICER = (
     "the single votes of this election could identify voters by their shares, so only an officer's "
     "certificate gets them; ask an officer or the operator for the full record"
@@ -181,7 +180,7 @@ class RecordService(record_pb2_grpc.RecordServiceServicer):
         try:
             source = await openings.check_layer(begin.election, begin.layer)
         except Refusal:
-            await _drain(upload)
+            await drain(upload)
             raise
 
         files = list[Blob]()  # `receive_files` fills it, so that a refused upload can be removed
@@ -203,18 +202,6 @@ class RecordService(record_pb2_grpc.RecordServiceServicer):
             request.what, request.object, call_timeout(context), reader
         )
         return pb.PutNoteResponse()
-
-
-async def _drain(upload: AsyncIterator[pb.PutOpeningRequest]) -> None:
-    """Read and discard the rest of an upload, within limits.
-
-    gRPC hides the reason for a refusal from a client that is still writing.
-    """
-    with suppress(TimeoutError):
-        async with asyncio.timeout(DRAIN_TIMEOUT_S):
-            for _ in range(MAX_DRAINED_MESSAGES):
-                if await anext(upload, None) is None:
-                    return
 
 
 async def _stream_record(

@@ -112,7 +112,9 @@ class ServiceSet:
         self._ballots = BallotService(application, officers)
         self._sealed_ballots = SealedBallotService(application, sealed.collector)
         self._office = OfficeService(application, officers, sealed.record_store)
-        self._attachments = AttachmentService(sealed.record_store.attachments, officers)
+        self._new_attachment_service = partial(
+            AttachmentService, sealed.record_store.attachments, officers
+        )
         self._relay = RelayService(application.relay, officers)
         self._store = StoreService(config.cluster_id, application.store, officers)
         self._meetings = MeetingService(application, officers)
@@ -154,7 +156,9 @@ class ServiceSet:
         cluster_pb2_grpc.add_ClusterServiceServicer_to_server(self._cluster, server)
         members_pb2_grpc.add_MemberServiceServicer_to_server(self._members, server)
         record_pb2_grpc.add_RecordServiceServicer_to_server(self._new_record_service(), server)
-        attachment_pb2_grpc.add_AttachmentServiceServicer_to_server(self._attachments, server)
+        attachment_pb2_grpc.add_AttachmentServiceServicer_to_server(
+            self._new_attachment_service(), server
+        )
         relay_pb2_grpc.add_RelayServiceServicer_to_server(self._relay, server)
         store_pb2_grpc.add_StoreServiceServicer_to_server(self._store, server)
         meeting_pb2_grpc.add_MeetingServiceServicer_to_server(self._meetings, server)

@@ -60,6 +60,7 @@ class SnapshotRecord(_message.Message):
     RESTORE_FIELD_NUMBER: _builtins.int
     REMOVAL_FIELD_NUMBER: _builtins.int
     ELECTION_SET_FIELD_NUMBER: _builtins.int
+    DOCUMENT_FIELD_NUMBER: _builtins.int
     roster: _builtins.bytes
     """since version 4: a Roster (command.proto)"""
     roll_row: _builtins.bytes
@@ -150,6 +151,10 @@ class SnapshotRecord(_message.Message):
 
     @_builtins.property
     def election_set(self) -> Global___SetState: ...
+    @_builtins.property
+    def document(self) -> Global___DocumentState:
+        """since version 10"""
+
     def __init__(
         self,
         *,
@@ -187,12 +192,13 @@ class SnapshotRecord(_message.Message):
         restore: Global___RestoreState | None = ...,
         removal: Global___RemovalState | None = ...,
         election_set: Global___SetState | None = ...,
+        document: Global___DocumentState | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "answers", b"answers", "clock", b"clock", "creators", b"creators", "draft", b"draft", "election", b"election", "election_set", b"election_set", "electorate", b"electorate", "footer", b"footer", "forgotten", b"forgotten", "former", b"former", "freeze", b"freeze", "header", b"header", "kind", b"kind", "late", b"late", "meeting", b"meeting", "meeting_part", b"meeting_part", "participation", b"participation", "profile", b"profile", "relay", b"relay", "removal", b"removal", "replaced", b"replaced", "restore", b"restore", "retention_s", b"retention_s", "retired_electorate", b"retired_electorate", "roll_call", b"roll_call", "roll_row", b"roll_row", "roster", b"roster", "signed_roll", b"signed_roll", "signer", b"signer", "store", b"store", "store_chunk", b"store_chunk", "store_part", b"store_part", "voter", b"voter", "withdrawal", b"withdrawal"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "answers", b"answers", "clock", b"clock", "creators", b"creators", "document", b"document", "draft", b"draft", "election", b"election", "election_set", b"election_set", "electorate", b"electorate", "footer", b"footer", "forgotten", b"forgotten", "former", b"former", "freeze", b"freeze", "header", b"header", "kind", b"kind", "late", b"late", "meeting", b"meeting", "meeting_part", b"meeting_part", "participation", b"participation", "profile", b"profile", "relay", b"relay", "removal", b"removal", "replaced", b"replaced", "restore", b"restore", "retention_s", b"retention_s", "retired_electorate", b"retired_electorate", "roll_call", b"roll_call", "roll_row", b"roll_row", "roster", b"roster", "signed_roll", b"signed_roll", "signer", b"signer", "store", b"store", "store_chunk", b"store_chunk", "store_part", b"store_part", "voter", b"voter", "withdrawal", b"withdrawal"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "answers", b"answers", "clock", b"clock", "creators", b"creators", "draft", b"draft", "election", b"election", "election_set", b"election_set", "electorate", b"electorate", "footer", b"footer", "forgotten", b"forgotten", "former", b"former", "freeze", b"freeze", "header", b"header", "kind", b"kind", "late", b"late", "meeting", b"meeting", "meeting_part", b"meeting_part", "participation", b"participation", "profile", b"profile", "relay", b"relay", "removal", b"removal", "replaced", b"replaced", "restore", b"restore", "retention_s", b"retention_s", "retired_electorate", b"retired_electorate", "roll_call", b"roll_call", "roll_row", b"roll_row", "roster", b"roster", "signed_roll", b"signed_roll", "signer", b"signer", "store", b"store", "store_chunk", b"store_chunk", "store_part", b"store_part", "voter", b"voter", "withdrawal", b"withdrawal"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "answers", b"answers", "clock", b"clock", "creators", b"creators", "document", b"document", "draft", b"draft", "election", b"election", "election_set", b"election_set", "electorate", b"electorate", "footer", b"footer", "forgotten", b"forgotten", "former", b"former", "freeze", b"freeze", "header", b"header", "kind", b"kind", "late", b"late", "meeting", b"meeting", "meeting_part", b"meeting_part", "participation", b"participation", "profile", b"profile", "relay", b"relay", "removal", b"removal", "replaced", b"replaced", "restore", b"restore", "retention_s", b"retention_s", "retired_electorate", b"retired_electorate", "roll_call", b"roll_call", "roll_row", b"roll_row", "roster", b"roster", "signed_roll", b"signed_roll", "signer", b"signer", "store", b"store", "store_chunk", b"store_chunk", "store_part", b"store_part", "voter", b"voter", "withdrawal", b"withdrawal"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
-    _WhichOneofReturnType_kind: _TypeAlias = _typing.Literal["header", "clock", "voter", "election", "participation", "footer", "late", "creators", "withdrawal", "roster", "acts", "draft", "answers", "profile", "replaced", "signer", "signed_roll", "roll_row", "freeze", "former", "relay", "meeting", "meeting_part", "retention_s", "forgotten", "store", "store_chunk", "store_part", "electorate", "retired_electorate", "roll_call", "restore", "removal", "election_set"]  # noqa: Y015
+    _WhichOneofReturnType_kind: _TypeAlias = _typing.Literal["header", "clock", "voter", "election", "participation", "footer", "late", "creators", "withdrawal", "roster", "acts", "draft", "answers", "profile", "replaced", "signer", "signed_roll", "roll_row", "freeze", "former", "relay", "meeting", "meeting_part", "retention_s", "forgotten", "store", "store_chunk", "store_part", "electorate", "retired_electorate", "roll_call", "restore", "removal", "election_set", "document"]  # noqa: Y015
     _WhichOneofArgType_kind: _TypeAlias = _typing.Literal["kind", b"kind"]  # noqa: Y015
     def WhichOneof(self, oneof_group: _WhichOneofArgType_kind) -> _WhichOneofReturnType_kind | None: ...
 
@@ -1989,6 +1995,45 @@ class SetState(_message.Message):
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___SetState: _TypeAlias = SetState  # noqa: Y015
+
+@_typing.final
+class DocumentState(_message.Message):
+    """See quorate.v1.Document."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    NAME_FIELD_NUMBER: _builtins.int
+    FILE_NAME_FIELD_NUMBER: _builtins.int
+    SHA256_FIELD_NUMBER: _builtins.int
+    SIZE_FIELD_NUMBER: _builtins.int
+    ATTACHED_US_FIELD_NUMBER: _builtins.int
+    WITHDRAWN_US_FIELD_NUMBER: _builtins.int
+    IS_DELETED_FIELD_NUMBER: _builtins.int
+    name: _builtins.str
+    file_name: _builtins.str
+    sha256: _builtins.bytes
+    size: _builtins.int
+    attached_us: _builtins.int
+    withdrawn_us: _builtins.int
+    is_deleted: _builtins.bool
+    def __init__(
+        self,
+        *,
+        name: _builtins.str = ...,
+        file_name: _builtins.str = ...,
+        sha256: _builtins.bytes = ...,
+        size: _builtins.int = ...,
+        attached_us: _builtins.int = ...,
+        withdrawn_us: _builtins.int = ...,
+        is_deleted: _builtins.bool = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["attached_us", b"attached_us", "file_name", b"file_name", "is_deleted", b"is_deleted", "name", b"name", "sha256", b"sha256", "size", b"size", "withdrawn_us", b"withdrawn_us"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___DocumentState: _TypeAlias = DocumentState  # noqa: Y015
 
 @_typing.final
 class SignerState(_message.Message):

@@ -22,9 +22,10 @@ _runtime_version.ValidateProtobufRuntimeVersion(
 _sym_db = _symbol_database.Default()
 
 
+from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n!quorate_proto/v1/attachment.proto\x12\nquorate.v1\"\'\n\x14PutAttachmentRequest\x12\x0f\n\x07\x63ontent\x18\x01 \x01(\x0c\"\'\n\x15PutAttachmentResponse\x12\x0e\n\x06sha256\x18\x01 \x01(\x0c\":\n\x14GetAttachmentRequest\x12\x0e\n\x06sha256\x18\x01 \x01(\x0c\x12\x12\n\nread_token\x18\x02 \x01(\x0c\"(\n\x15GetAttachmentResponse\x12\x0f\n\x07\x63ontent\x18\x01 \x01(\x0c\x32\xbf\x01\n\x11\x41ttachmentService\x12T\n\rPutAttachment\x12 .quorate.v1.PutAttachmentRequest\x1a!.quorate.v1.PutAttachmentResponse\x12T\n\rGetAttachment\x12 .quorate.v1.GetAttachmentRequest\x1a!.quorate.v1.GetAttachmentResponseB\x16Z\x14quorate/v1;quoratev1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n!quorate_proto/v1/attachment.proto\x12\nquorate.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\'\n\x14PutAttachmentRequest\x12\x0f\n\x07\x63ontent\x18\x01 \x01(\x0c\"\'\n\x15PutAttachmentResponse\x12\x0e\n\x06sha256\x18\x01 \x01(\x0c\":\n\x14GetAttachmentRequest\x12\x0e\n\x06sha256\x18\x01 \x01(\x0c\x12\x12\n\nread_token\x18\x02 \x01(\x0c\"(\n\x15GetAttachmentResponse\x12\x0f\n\x07\x63ontent\x18\x01 \x01(\x0c\"\xc0\x01\n\x08\x44ocument\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x11\n\tfile_name\x18\x02 \x01(\t\x12\x0e\n\x06sha256\x18\x03 \x01(\x0c\x12\x0c\n\x04size\x18\x04 \x01(\x03\x12/\n\x0b\x61ttach_time\x18\x05 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x31\n\rwithdraw_time\x18\x06 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x11\n\tavailable\x18\x07 \x01(\x08\"@\n\x12PutDocumentRequest\x12\x0c\n\x04size\x18\x01 \x01(\x03\x12\x0e\n\x06sha256\x18\x02 \x01(\x0c\x12\x0c\n\x04\x64\x61ta\x18\x03 \x01(\x0c\"\x15\n\x13PutDocumentResponse\"L\n\x14ListDocumentsRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x12\n\nread_token\x18\x02 \x01(\x0c\x12\x12\n\nas_officer\x18\x03 \x01(\x08\"@\n\x15ListDocumentsResponse\x12\'\n\tdocuments\x18\x01 \x03(\x0b\x32\x14.quorate.v1.Document\"l\n\x14\x46\x65tchDocumentRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x12\n\nread_token\x18\x02 \x01(\x0c\x12\x12\n\nas_officer\x18\x03 \x01(\x08\x12\x0e\n\x06sha256\x18\x04 \x01(\x0c\x12\x0e\n\x06offset\x18\x05 \x01(\x03\"3\n\x15\x46\x65tchDocumentResponse\x12\x0c\n\x04\x64\x61ta\x18\x01 \x01(\x0c\x12\x0c\n\x04size\x18\x02 \x01(\x03\x32\xbf\x03\n\x11\x41ttachmentService\x12T\n\rPutAttachment\x12 .quorate.v1.PutAttachmentRequest\x1a!.quorate.v1.PutAttachmentResponse\x12T\n\rGetAttachment\x12 .quorate.v1.GetAttachmentRequest\x1a!.quorate.v1.GetAttachmentResponse\x12P\n\x0bPutDocument\x12\x1e.quorate.v1.PutDocumentRequest\x1a\x1f.quorate.v1.PutDocumentResponse(\x01\x12T\n\rListDocuments\x12 .quorate.v1.ListDocumentsRequest\x1a!.quorate.v1.ListDocumentsResponse\x12V\n\rFetchDocument\x12 .quorate.v1.FetchDocumentRequest\x1a!.quorate.v1.FetchDocumentResponse0\x01\x42\x16Z\x14quorate/v1;quoratev1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -32,14 +33,28 @@ _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'quorate_proto.v1.attachment
 if not _descriptor._USE_C_DESCRIPTORS:
   _globals['DESCRIPTOR']._loaded_options = None
   _globals['DESCRIPTOR']._serialized_options = b'Z\024quorate/v1;quoratev1'
-  _globals['_PUTATTACHMENTREQUEST']._serialized_start=49
-  _globals['_PUTATTACHMENTREQUEST']._serialized_end=88
-  _globals['_PUTATTACHMENTRESPONSE']._serialized_start=90
-  _globals['_PUTATTACHMENTRESPONSE']._serialized_end=129
-  _globals['_GETATTACHMENTREQUEST']._serialized_start=131
-  _globals['_GETATTACHMENTREQUEST']._serialized_end=189
-  _globals['_GETATTACHMENTRESPONSE']._serialized_start=191
-  _globals['_GETATTACHMENTRESPONSE']._serialized_end=231
-  _globals['_ATTACHMENTSERVICE']._serialized_start=234
-  _globals['_ATTACHMENTSERVICE']._serialized_end=425
+  _globals['_PUTATTACHMENTREQUEST']._serialized_start=82
+  _globals['_PUTATTACHMENTREQUEST']._serialized_end=121
+  _globals['_PUTATTACHMENTRESPONSE']._serialized_start=123
+  _globals['_PUTATTACHMENTRESPONSE']._serialized_end=162
+  _globals['_GETATTACHMENTREQUEST']._serialized_start=164
+  _globals['_GETATTACHMENTREQUEST']._serialized_end=222
+  _globals['_GETATTACHMENTRESPONSE']._serialized_start=224
+  _globals['_GETATTACHMENTRESPONSE']._serialized_end=264
+  _globals['_DOCUMENT']._serialized_start=267
+  _globals['_DOCUMENT']._serialized_end=459
+  _globals['_PUTDOCUMENTREQUEST']._serialized_start=461
+  _globals['_PUTDOCUMENTREQUEST']._serialized_end=525
+  _globals['_PUTDOCUMENTRESPONSE']._serialized_start=527
+  _globals['_PUTDOCUMENTRESPONSE']._serialized_end=548
+  _globals['_LISTDOCUMENTSREQUEST']._serialized_start=550
+  _globals['_LISTDOCUMENTSREQUEST']._serialized_end=626
+  _globals['_LISTDOCUMENTSRESPONSE']._serialized_start=628
+  _globals['_LISTDOCUMENTSRESPONSE']._serialized_end=692
+  _globals['_FETCHDOCUMENTREQUEST']._serialized_start=694
+  _globals['_FETCHDOCUMENTREQUEST']._serialized_end=802
+  _globals['_FETCHDOCUMENTRESPONSE']._serialized_start=804
+  _globals['_FETCHDOCUMENTRESPONSE']._serialized_end=855
+  _globals['_ATTACHMENTSERVICE']._serialized_start=858
+  _globals['_ATTACHMENTSERVICE']._serialized_end=1305
 # @@protoc_insertion_point(module_scope)

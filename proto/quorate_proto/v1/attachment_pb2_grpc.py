@@ -44,6 +44,21 @@ class AttachmentServiceStub:
                 request_serializer=quorate__proto_dot_v1_dot_attachment__pb2.GetAttachmentRequest.SerializeToString,
                 response_deserializer=quorate__proto_dot_v1_dot_attachment__pb2.GetAttachmentResponse.FromString,
                 _registered_method=True)
+        self.PutDocument = channel.stream_unary(
+                '/quorate.v1.AttachmentService/PutDocument',
+                request_serializer=quorate__proto_dot_v1_dot_attachment__pb2.PutDocumentRequest.SerializeToString,
+                response_deserializer=quorate__proto_dot_v1_dot_attachment__pb2.PutDocumentResponse.FromString,
+                _registered_method=True)
+        self.ListDocuments = channel.unary_unary(
+                '/quorate.v1.AttachmentService/ListDocuments',
+                request_serializer=quorate__proto_dot_v1_dot_attachment__pb2.ListDocumentsRequest.SerializeToString,
+                response_deserializer=quorate__proto_dot_v1_dot_attachment__pb2.ListDocumentsResponse.FromString,
+                _registered_method=True)
+        self.FetchDocument = channel.unary_stream(
+                '/quorate.v1.AttachmentService/FetchDocument',
+                request_serializer=quorate__proto_dot_v1_dot_attachment__pb2.FetchDocumentRequest.SerializeToString,
+                response_deserializer=quorate__proto_dot_v1_dot_attachment__pb2.FetchDocumentResponse.FromString,
+                _registered_method=True)
 
 
 class AttachmentServiceServicer:
@@ -67,6 +82,30 @@ class AttachmentServiceServicer:
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def PutDocument(self, request_iterator, context):
+        """Stores a PDF file of up to 10 MiB for the action "document", and answers once a majority of the nodes has it on
+        disk. For registrars; safe to repeat. It counts towards the 256 MiB, and needs data format 10.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def ListDocuments(self, request, context):
+        """Returns the documents of a meeting or a set with those of its items or parts, and those of an item or a part with
+        those of the whole. Withdrawn ones are listed too. NOT_FOUND if the caller may not read what has the name.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def FetchDocument(self, request, context):
+        """Streams a file that ListDocuments shows as available, or NOT_FOUND. An interrupted download can resume at any
+        node. Check the content against the hash.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_AttachmentServiceServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -79,6 +118,21 @@ def add_AttachmentServiceServicer_to_server(servicer, server):
                     servicer.GetAttachment,
                     request_deserializer=quorate__proto_dot_v1_dot_attachment__pb2.GetAttachmentRequest.FromString,
                     response_serializer=quorate__proto_dot_v1_dot_attachment__pb2.GetAttachmentResponse.SerializeToString,
+            ),
+            'PutDocument': grpc.stream_unary_rpc_method_handler(
+                    servicer.PutDocument,
+                    request_deserializer=quorate__proto_dot_v1_dot_attachment__pb2.PutDocumentRequest.FromString,
+                    response_serializer=quorate__proto_dot_v1_dot_attachment__pb2.PutDocumentResponse.SerializeToString,
+            ),
+            'ListDocuments': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListDocuments,
+                    request_deserializer=quorate__proto_dot_v1_dot_attachment__pb2.ListDocumentsRequest.FromString,
+                    response_serializer=quorate__proto_dot_v1_dot_attachment__pb2.ListDocumentsResponse.SerializeToString,
+            ),
+            'FetchDocument': grpc.unary_stream_rpc_method_handler(
+                    servicer.FetchDocument,
+                    request_deserializer=quorate__proto_dot_v1_dot_attachment__pb2.FetchDocumentRequest.FromString,
+                    response_serializer=quorate__proto_dot_v1_dot_attachment__pb2.FetchDocumentResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -135,6 +189,87 @@ class AttachmentService:
             '/quorate.v1.AttachmentService/GetAttachment',
             quorate__proto_dot_v1_dot_attachment__pb2.GetAttachmentRequest.SerializeToString,
             quorate__proto_dot_v1_dot_attachment__pb2.GetAttachmentResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def PutDocument(request_iterator,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.stream_unary(
+            request_iterator,
+            target,
+            '/quorate.v1.AttachmentService/PutDocument',
+            quorate__proto_dot_v1_dot_attachment__pb2.PutDocumentRequest.SerializeToString,
+            quorate__proto_dot_v1_dot_attachment__pb2.PutDocumentResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def ListDocuments(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/quorate.v1.AttachmentService/ListDocuments',
+            quorate__proto_dot_v1_dot_attachment__pb2.ListDocumentsRequest.SerializeToString,
+            quorate__proto_dot_v1_dot_attachment__pb2.ListDocumentsResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def FetchDocument(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_stream(
+            request,
+            target,
+            '/quorate.v1.AttachmentService/FetchDocument',
+            quorate__proto_dot_v1_dot_attachment__pb2.FetchDocumentRequest.SerializeToString,
+            quorate__proto_dot_v1_dot_attachment__pb2.FetchDocumentResponse.FromString,
             options,
             channel_credentials,
             insecure,

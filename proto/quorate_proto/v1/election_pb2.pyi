@@ -345,6 +345,7 @@ class Election(_message.Message):
     PART_OF_FIELD_NUMBER: _builtins.int
     HELD_FIELD_NUMBER: _builtins.int
     INCOMPLETE_FIELD_NUMBER: _builtins.int
+    DOCUMENTS_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     creator: _builtins.str
     state: Global___ElectionState.ValueType
@@ -382,6 +383,8 @@ class Election(_message.Message):
     """It was held and then published. Each eligible voter without a ballot may have cast one that was lost, which can
     leave a question undecided.
     """
+    documents: _builtins.int
+    """how many AttachmentService.ListDocuments shows as available; 0 in lists"""
     @_builtins.property
     def groups(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]: ...
     @_builtins.property
@@ -476,10 +479,11 @@ class Election(_message.Message):
         part_of: _builtins.str = ...,
         held: _builtins.bool = ...,
         incomplete: _builtins.bool = ...,
+        documents: _builtins.int = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["announce_time", b"announce_time", "corrections", b"corrections", "delete_time", b"delete_time", "end_time", b"end_time", "expire_time", b"expire_time", "finish_time", b"finish_time", "open_time", b"open_time", "paper", b"paper", "restore", b"restore", "turnout", b"turnout"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["all_voted", b"all_voted", "announce_time", b"announce_time", "annulled_because", b"annulled_because", "choices", b"choices", "close_when_all_voted", b"close_when_all_voted", "corrections", b"corrections", "creator", b"creator", "definition_hash", b"definition_hash", "delete_time", b"delete_time", "electorate", b"electorate", "end_time", b"end_time", "expire_time", b"expire_time", "finish_time", b"finish_time", "groups", b"groups", "held", b"held", "incomplete", b"incomplete", "is_decision", b"is_decision", "meeting", b"meeting", "members_only", b"members_only", "name", b"name", "named_voters", b"named_voters", "open_time", b"open_time", "paper", b"paper", "part_of", b"part_of", "restore", b"restore", "roll_call", b"roll_call", "sealed", b"sealed", "state", b"state", "title", b"title", "turnout", b"turnout", "warning_codes", b"warning_codes", "warnings", b"warnings", "withdrawn", b"withdrawn"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["all_voted", b"all_voted", "announce_time", b"announce_time", "annulled_because", b"annulled_because", "choices", b"choices", "close_when_all_voted", b"close_when_all_voted", "corrections", b"corrections", "creator", b"creator", "definition_hash", b"definition_hash", "delete_time", b"delete_time", "documents", b"documents", "electorate", b"electorate", "end_time", b"end_time", "expire_time", b"expire_time", "finish_time", b"finish_time", "groups", b"groups", "held", b"held", "incomplete", b"incomplete", "is_decision", b"is_decision", "meeting", b"meeting", "members_only", b"members_only", "name", b"name", "named_voters", b"named_voters", "open_time", b"open_time", "paper", b"paper", "part_of", b"part_of", "restore", b"restore", "roll_call", b"roll_call", "sealed", b"sealed", "state", b"state", "title", b"title", "turnout", b"turnout", "warning_codes", b"warning_codes", "warnings", b"warnings", "withdrawn", b"withdrawn"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

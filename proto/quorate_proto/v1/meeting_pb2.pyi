@@ -457,6 +457,7 @@ class GetMeetingResponse(_message.Message):
     SHOWN_FIELD_NUMBER: _builtins.int
     ON_PAPER_FIELD_NUMBER: _builtins.int
     WITHOUT_VOTE_FIELD_NUMBER: _builtins.int
+    DOCUMENTS_FIELD_NUMBER: _builtins.int
     terms: _builtins.bytes
     """canonical JSON"""
     state: Global___MeetingState.ValueType
@@ -472,6 +473,8 @@ class GetMeetingResponse(_message.Message):
     """as in Election"""
     shown: _builtins.str
     """the unopened vote that the chair has put before the members, until any vote opens"""
+    documents: _builtins.bytes
+    """a serialized ListDocumentsResponse, as AttachmentService gives it for the meeting"""
     @_builtins.property
     def votes(self) -> _containers.RepeatedCompositeFieldContainer[Global___MeetingVote]:
         """in the order of the agenda"""
@@ -514,10 +517,11 @@ class GetMeetingResponse(_message.Message):
         shown: _builtins.str = ...,
         on_paper: _abc.Iterable[_builtins.int] | None = ...,
         without_vote: _abc.Mapping[_builtins.int, Global___MeetingVote] | None = ...,
+        documents: _builtins.bytes = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["begin_time", b"begin_time", "end_time", b"end_time"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["begin_time", b"begin_time", "current", b"current", "end_time", b"end_time", "entitled", b"entitled", "members_only", b"members_only", "on_paper", b"on_paper", "presence", b"presence", "present", b"present", "proxies", b"proxies", "revision", b"revision", "shown", b"shown", "state", b"state", "terms", b"terms", "votes", b"votes", "without_vote", b"without_vote"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["begin_time", b"begin_time", "current", b"current", "documents", b"documents", "end_time", b"end_time", "entitled", b"entitled", "members_only", b"members_only", "on_paper", b"on_paper", "presence", b"presence", "present", b"present", "proxies", b"proxies", "revision", b"revision", "shown", b"shown", "state", b"state", "terms", b"terms", "votes", b"votes", "without_vote", b"without_vote"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

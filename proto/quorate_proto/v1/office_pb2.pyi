@@ -154,6 +154,12 @@ class _ActOutcomeEnumTypeWrapper(_enum_type_wrapper._EnumTypeWrapper[_ActOutcome
     """by another action, which stands"""
     ACT_OUTCOME_NOT_HELD: _ActOutcome.ValueType  # 110
     """reopen: the election is not `held`, or it is a meeting's vote"""
+    ACT_OUTCOME_DOCUMENT_EXISTS: _ActOutcome.ValueType  # 120
+    """one with this file name or this content is attached there, and not withdrawn"""
+    ACT_OUTCOME_DOCUMENT_NOT_FOUND: _ActOutcome.ValueType  # 121
+    """or it is withdrawn or deleted already"""
+    ACT_OUTCOME_TOO_MANY_DOCUMENTS: _ActOutcome.ValueType  # 122
+    """100 in a meeting, an election or a set, withdrawn ones included"""
 
 class ActOutcome(_ActOutcome, metaclass=_ActOutcomeEnumTypeWrapper): ...
 
@@ -286,6 +292,12 @@ ACT_OUTCOME_WRITE_INS_REVIEWED: ActOutcome.ValueType  # 101
 """by another action, which stands"""
 ACT_OUTCOME_NOT_HELD: ActOutcome.ValueType  # 110
 """reopen: the election is not `held`, or it is a meeting's vote"""
+ACT_OUTCOME_DOCUMENT_EXISTS: ActOutcome.ValueType  # 120
+"""one with this file name or this content is attached there, and not withdrawn"""
+ACT_OUTCOME_DOCUMENT_NOT_FOUND: ActOutcome.ValueType  # 121
+"""or it is withdrawn or deleted already"""
+ACT_OUTCOME_TOO_MANY_DOCUMENTS: ActOutcome.ValueType  # 122
+"""100 in a meeting, an election or a set, withdrawn ones included"""
 Global___ActOutcome: _TypeAlias = ActOutcome  # noqa: Y015
 
 @_typing.final

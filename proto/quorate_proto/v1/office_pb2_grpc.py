@@ -182,6 +182,13 @@ class OfficeServiceServicer:
         remark     {"name", "text": 1 to 500 bytes}                   Shows a text beside the published result; that of a
         sealed election must be confirmed. At most 20.
 
+        About documents, from data format 10 on. "name" is that of a meeting, an agenda item, an election or a set, also
+        before it is announced. No election's record has their rows.
+        document           {"file": its name, "name", "sha256", "size"}
+        Attaches a file that PutDocument has stored, until the meeting or election ends.
+        withdraw-document  {"file", "name", "sha256"}
+        Removes the file. Its entry stays, unless "name" is not announced yet.
+
         About boards and committees, from data format 10 on. No election's record has their rows.
         committee          {"change", "committee": its name, ["former"], ["members": numbers on the roll]}
         Only leaves a row. "change" is "create", "delete", "rename" with "former", or

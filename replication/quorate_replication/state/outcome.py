@@ -176,6 +176,11 @@ class Outcome(enum.IntEnum):
     NOT_HELD = 160
     """Reopening: no restore holds the election, or it is a meeting's vote."""
 
+    # Documents. `quorate/v1/office.proto` explains each.
+    DOCUMENT_EXISTS = 170
+    DOCUMENT_NOT_FOUND = 171
+    TOO_MANY_DOCUMENTS = 172
+
     # The officers' store. `quorate/v1/store.proto` explains each.
     LEASE_NOT_HELD = 120
     REVISION_DIFFERS = 121

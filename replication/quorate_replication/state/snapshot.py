@@ -41,6 +41,7 @@ from quorate_replication.state.ballot_box.simple import SimpleBox, pack_ballot_p
 from quorate_replication.state.clock import ClusterClock
 from quorate_replication.state.collections import SortedMap, SortedView
 from quorate_replication.state.commands.meetings import attach
+from quorate_replication.state.documents import Document
 from quorate_replication.state.election import (
     Corrections,
     Deletion,
@@ -109,6 +110,7 @@ _RECORD_ORDER = {
     "restore": 22,
     "removal": 23,
     "election_set": 24,
+    "document": 25,
 }
 """The section of each kind of record. A stream never returns to an earlier section.
 
@@ -208,6 +210,8 @@ class SnapshotLoader:
                 self.state.restores += (Restore.load(record.restore),)
             case "election_set":
                 self.state.sets.add(_parse_or_refuse(ElectionSet.load, record.election_set))
+            case "document":
+                self.state.documents.add(Document.load(record.document))
             case "store" | "store_chunk" | "store_part":
                 self.state.office.load(record)
             case "election":
@@ -670,12 +674,19 @@ def _frames_of(frozen: FrozenElections) -> Iterator[bytes]:
     if frozen.retention_s:
         yield _frame(pb.SnapshotRecord(retention_s=frozen.retention_s))
     yield from map(_frame, frozen.office.records())
+    yield from _closing_frames(frozen)
+
+
+def _closing_frames(frozen: FrozenElections) -> Iterator[bytes]:
+    """Yield the restores, the removals, the sets and the documents."""
     for restore in frozen.restores:
         yield _frame(pb.SnapshotRecord(restore=restore.save()))
     for removal in frozen.removals:
         yield _frame(pb.SnapshotRecord(removal=removal.save()))
     for election_set in frozen.sets:
         yield _frame(pb.SnapshotRecord(election_set=election_set.save()))
+    for document in frozen.documents:
+        yield _frame(pb.SnapshotRecord(document=document.save()))
 
 
 def _election_frames(election: Election) -> Iterator[bytes]:

@@ -8,7 +8,7 @@ can write a snapshot while another applies batches. Every change of an election 
 with `mutable`.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 from quorate_proto.internal import command_pb2 as pb
@@ -26,12 +26,13 @@ from quorate_replication.state.collections import (
     SortedView,
     paginate,
 )
+from quorate_replication.state.documents import Document, Documents
 from quorate_replication.state.election import Box_co, Deletion, Election, Hold, Restore, holds
 from quorate_replication.state.election_sets import ElectionSet, ElectionSets
 from quorate_replication.state.electorates import Electorates, FrozenElectorate
 from quorate_replication.state.eligible import EligibleTracker
 from quorate_replication.state.forgetting import Forgetting
-from quorate_replication.state.meetings.meeting import Meeting, Meetings
+from quorate_replication.state.meetings.meeting import Meeting, Meetings, Stage
 from quorate_replication.state.office_store import FrozenOfficeStore, OfficeStore
 from quorate_replication.state.quotas import Creators, Quotas
 from quorate_replication.state.register import Register
@@ -74,6 +75,7 @@ class FrozenElections:
     restores: tuple[Restore, ...] = ()
     removals: tuple[Removal, ...] = ()
     sets: tuple[ElectionSet, ...] = ()
+    documents: tuple[Document, ...] = ()
 
     def dismantle(self) -> Iterator[None]:
         """Free the view in short steps. It is unusable afterwards; shared data is not affected."""
@@ -135,6 +137,7 @@ class StateStore:
         """The mailboxes through which officers and trustees exchange files."""
         self.meetings = Meetings()
         self.sets = ElectionSets()
+        self.documents = Documents()
 
         # A cache compares one of these objects by identity, to learn whether it is out of date.
         self.listing_version = object()
@@ -203,6 +206,8 @@ class StateStore:
         self.eligible.forget(election.name)
         self.forgetting.residue += 1  # the log may hold rejected ballots for it, which must go
         self.meetings.reset_vote(election.name)
+        if not self.has_name(election.name):
+            self.remove_documents(election.name)
         if self._delete_unused_attendance(election.name) or self._drop_own_electorate(election):
             self.forgetting.record()
         self.quotas.release(election.creator, election.name, election.text_bytes)
@@ -312,7 +317,31 @@ class StateStore:
             self.relays.remove(election.box.terms.election_id)
         self.meetings.delete_entitled(election.name)
         self._delete_unused_attendance(election.name)
+        self._delete_documents(election)
         self._drop_own_electorate(election)
+
+    def _delete_documents(self, election: Election) -> None:
+        """Give up a deleted election's files, and with the last one those of its meeting or set."""
+        item_name = self.meetings.item_of(election.name) or election.name
+        self.documents.delete_files(election.name, item_name)
+
+        meeting = self.meetings.of_vote(item_name)
+        has_ended = meeting is not None and meeting.stage is Stage.ENDED
+        if meeting and has_ended and self._are_gone(item.election_name for item in meeting.votes):
+            self.documents.delete_files(meeting.name, *(item.name for item in meeting.votes))
+        election_set = self.sets.of_electorate(election.electorate_id)
+        if election_set and self._are_gone(part.name for part in election_set.terms.parts):
+            self.documents.delete_files(election_set.name)
+
+    def _are_gone(self, names: Iterable[str]) -> bool:
+        """Return whether none of these names is that of an election that still has its ballots."""
+        elections = [self.elections[name] for name in names if name in self.elections]
+        return all(election.deletion is not None for election in elections)
+
+    def remove_documents(self, *names: str) -> None:
+        """Remove the documents of names that have become free, also from the backups."""
+        if self.documents.remove(*names):
+            self.forgetting.record()
 
     def drop_electorate(self, electorate_id: bytes) -> None:
         """Drop an electorate, if there is one, and have the nodes remove it from their disks."""
@@ -462,6 +491,7 @@ class StateStore:
             restores=self.restores,
             removals=tuple(self.removals),
             sets=tuple(self.sets),
+            documents=tuple(self.documents),
         )
 
     def is_closed(self, election: Election) -> bool:

@@ -41,6 +41,7 @@ from quorate_proto.v1 import (
     roll_pb2,
     sealed_pb2,
 )
+from quorate_proto.v1.attachment_pb2 import Document
 from quorate_proto.v1.cluster_pb2 import ReportSchedulerRequest
 from quorate_proto.v1.roll_pb2 import VoterDetails
 from quorate_proto.v1.store_pb2 import CommitRecordsRequest
@@ -117,6 +118,10 @@ ARGUMENTS: dict[str, tuple[tuple[object, ...], dict[str, object]]] = {
     "give_casting_vote": (("lunch", "1"), {"yes": True}),
     "get_attachment": (("0" * 64,), {}),
     "put_attachment": ((b"text",), {}),
+    "attach_document": (("lunch", "Menu.pdf", b"%PDF-1.7"), {}),
+    "withdraw_document": ((Document(name="lunch", file_name="Menu.pdf"),), {}),
+    "list_documents": (("lunch",), {}),
+    "get_document": (("lunch", bytes(32)), {}),
     "set_creator_groups": ((None,), {}),
     "watch_election": (("lunch",), {}),
     "list_my_elections": ((), {"by": TOKEN}),

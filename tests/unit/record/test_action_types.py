@@ -23,7 +23,7 @@ from quorate_replication.state.commands.officers import HANDLERS, SEALED_HANDLER
 COMMON = {"name": "board", "reason": "why", "ends": 0, "opening_days": 3}
 COMMON |= {"layer": 1, "node": 1, "auditor": 1, "question": "fee", "withdrawn": "Ann"}
 COMMON |= {"vote": "no", "member": 1, "holder": 2, "number": 3, "text": "Ann, not Anne"}
-COMMON |= {"marks": 2, "papers": 1}
+COMMON |= {"marks": 2, "papers": 1, "file": "Budget.pdf"}
 COMMON |= {"change": "create", "committee": "Board", "former": "Council", "members": [1, 2]}
 VARIANTS = [
     {},

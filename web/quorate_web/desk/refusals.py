@@ -87,6 +87,12 @@ ACTION_ERRORS: Mapping[ActionOutcome, Text] = {
         "You can add a remark once the result is published and final."
     ),
     ActionOutcome.TOO_MANY_REMARKS: lazy("The result has as many remarks as are allowed."),
+    ActionOutcome.DOCUMENT_EXISTS: lazy(
+        "A document with this file name or content is attached there. To attach a new version, "
+        "withdraw the old one first."
+    ),
+    ActionOutcome.DOCUMENT_NOT_FOUND: lazy("This document is already withdrawn."),
+    ActionOutcome.TOO_MANY_DOCUMENTS: lazy("There are as many documents as are allowed."),
     ActionOutcome.HAS_NOT_CAST: lazy("Nobody has voted with this code. Replace it instead."),
     ActionOutcome.ALREADY_DISPUTED: lazy("This ballot is already disputed."),
     ActionOutcome.ANOTHER_VOTE_OPEN: lazy("Another vote is open. Close it first."),

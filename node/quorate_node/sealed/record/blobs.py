@@ -178,6 +178,11 @@ class BlobStore:
         """Return a blob's bytes. Raises StoreError if it is missing or corrupt."""
         return b"".join(self.chunks(digest))
 
+    def verify(self, digest: bytes) -> None:
+        """Raise StoreError if a blob is missing or corrupt."""
+        for _ in self.chunks(digest):
+            pass
+
     def lines(self, digest: bytes) -> Iterator[bytes]:
         """Yield a blob's lines without line ends. Raises StoreError as `chunks` does."""
         incomplete = b""

@@ -173,6 +173,8 @@ class RecordStore:
                 await self.attachments.refresh()
             with suppress(OSError):
                 await self._remove_deleted()
+            with suppress(OSError, ClusterError):
+                await self.attachments.remove_given_up(RETRY_S)
             versions = await self._replica.read(_versions)
             for election_hash, version in versions.items():
                 if self._synced.get(election_hash) != version:

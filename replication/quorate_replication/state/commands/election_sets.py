@@ -67,5 +67,7 @@ def give_up(state: StateStore, action: GiveUpSet, _: pb.Act, batch: pb.Batch) ->
             state.drop_electorate(part.electorate_id)
     if not announced_parts(state, election_set):
         removing.record_set(state, election_set, batch)
+        if state.removals.get(action.name) is not None:  # otherwise it is a draft again
+            state.remove_documents(action.name)
         state.sets.remove(election_set)
     return Outcome.ACCEPTED

@@ -188,6 +188,7 @@ def _add_meeting(state: StateStore, meeting: Meeting) -> Outcome:
     if len(others) >= limits.MAX_MEETINGS or not _has_room(state, meeting.size_bytes):
         return Outcome.MEETING_FULL
     state.removals.forget(meeting.name)
+    state.remove_documents(meeting.name)  # those of a draft that had the name
     state.meetings.add(meeting)
     if meeting.electorate_id:
         state.electorates.bind(meeting.electorate_id, meeting.name, is_meeting=True)
@@ -222,6 +223,7 @@ def _delete_meeting(state: StateStore, meeting: Meeting, batch: pb.Batch) -> Out
     if any(vote.name in state.elections for vote in meeting.votes):
         return Outcome.MEETING_IN_USE
     removing.record_meeting(state, meeting, batch)
+    state.remove_documents(meeting.name, *(item.name for item in meeting.votes))
     state.meetings.remove(meeting)
     state.drop_electorate(meeting.electorate_id)
     return Outcome.ACCEPTED
@@ -252,7 +254,9 @@ def end(state: StateStore, meeting: Meeting, _: object, __: pb.Act, now_us: int)
 # ---------------------------------------------------------------------- votes
 
 
-def put_vote(state: StateStore, meeting: Meeting, action: PutVote, act: pb.Act, _: int) -> Outcome:
+def put_vote(
+    state: StateStore, meeting: Meeting, action: PutVote, act: pb.Act, now_us: int
+) -> Outcome:
     """Prepare, reword, move or delete an item of the agenda that has not opened.
 
     The action has two hashes: of the draft that it `replaces`, which is empty for a new item, and
@@ -275,11 +279,23 @@ def put_vote(state: StateStore, meeting: Meeting, action: PutVote, act: pb.Act, 
         if not _is_within_limits(agenda) or not _has_room(state, len(act.attachment)):
             return Outcome.MEETING_FULL
     state.meetings.set_votes(meeting, tuple(agenda))
+    if before is None:
+        state.remove_documents(action.vote)  # those of a draft that had the name
+    elif not action.draft:
+        _withdraw_documents(state, meeting, action.vote, now_us)
 
     is_still_a_vote = any(item.name == action.vote and item.has_questions for item in agenda)
     if meeting.shown == action.vote and not is_still_a_vote:
         state.meetings.mutable(meeting).shown = ""
     return Outcome.ACCEPTED
+
+
+def _withdraw_documents(state: StateStore, meeting: Meeting, item_name: str, now_us: int) -> None:
+    """Withdraw a deleted item's documents, and list them with the meeting's own."""
+    for document in state.documents.remove(item_name):
+        withdrawn_us = document.withdrawn_us or max(1, now_us)
+        state.documents.add(document._replace(name=meeting.name, withdrawn_us=withdrawn_us))
+        state.forgetting.record()
 
 
 def _index_in_agenda(meeting: Meeting, before: Vote | None, position: int) -> int:

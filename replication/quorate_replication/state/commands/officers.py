@@ -55,6 +55,7 @@ from quorate_replication.state.commands import (
     corrections,
     decisions,
     deletion,
+    documents,
     election_sets,
     electorates,
     erasure,
@@ -130,7 +131,7 @@ def _answer_repeat(state: StateStore, act: pb.Act) -> Outcome:
 _NEVER_SHARED = frozenset(
     {"draft", "notice", "remark", "disclose", "drop-electorate", "restore-done", "write-ins"}
     | {"meeting-show", "meeting-code", "meeting-hands", "set", "set-give-up", "reopen"}
-    | {"committee", "committee-decides"}
+    | {"committee", "committee-decides", "document", "withdraw-document"}
 )
 """The actions that stay out of every election's record, from format 6 on."""
 _IN_MEETING_CHAIN = frozenset({"meeting", "meeting-open", "meeting-proxy", "meeting-revoke"})
@@ -456,6 +457,8 @@ HANDLERS: Mapping[str, Handler[Any]] = {
     "remark": corrections.add_remark,
     "disputed": _on_election(corrections.record_dispute),
     "disclose": corrections.disclose,
+    "document": documents.attach,
+    "withdraw-document": documents.withdraw,
     "drop-electorate": electorates.drop,
     "set": election_sets.put_set,
     "set-give-up": election_sets.give_up,

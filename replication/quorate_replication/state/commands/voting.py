@@ -275,6 +275,7 @@ def _add_election(state: StateStore, election: Election, *, bounded: bool) -> Ou
             return outcome
     elif len(state.elections) >= limits.MAX_ELECTIONS_V1:
         return Outcome.TOO_MANY_ELECTIONS
+    state.remove_documents(election.name)  # those of an officer's draft that had the name
     state.add_election(election)
     return Outcome.ACCEPTED
 

@@ -207,6 +207,7 @@ class Meetings:
     def __init__(self) -> None:
         self.by_name = SortedMap[Meeting]()
         self._of_vote: dict[str, str] = {}  # each meeting's name, by the names of its votes
+        self._in_advance: dict[str, set[str]] = {}  # items' names, by the election that they name
         self._unshared: set[str] = set()  # names of the meetings that no frozen view shares
 
     def get(self, name: str) -> Meeting | None:
@@ -224,6 +225,10 @@ class Meetings:
             return None
         vote = meeting.vote(name)
         return None if vote is None else (meeting, vote)
+
+    def item_of(self, election_name: str) -> str:
+        """Return the name of the item that an election decides in advance, or ""."""
+        return min(self._in_advance.get(election_name, ()), default="")
 
     def uses_name(self, name: str) -> bool:
         """Return whether a meeting or a vote has the name."""
@@ -256,6 +261,10 @@ class Meetings:
         meeting = self.mutable(meeting)
         for vote in meeting.votes:
             del self._of_vote[vote.name]
+            self._in_advance.get(vote.election_name, set()).discard(vote.name)
+        for vote in votes:
+            if vote.election_name != vote.name:
+                self._in_advance.setdefault(vote.election_name, set()).add(vote.name)
         meeting.votes = votes
         self._of_vote.update((vote.name, meeting.name) for vote in votes)
 
