@@ -70,7 +70,7 @@ def amended_motion(meeting: Meeting, name: str) -> MeetingVote | None:
 def holdings_of(meeting: Meeting, name: str) -> list[MeetingVote]:
     """Return a vote's original and all its follow-ups, in the order in which they are held."""
     original = _original_name(name) if _is_follow_up(meeting, name) else name
-    votes = [vote for vote in meeting.agenda if original in {vote.name, _original_name(vote.name)}]
+    votes = [vote for vote in meeting.votes if original in {vote.name, _original_name(vote.name)}]
     return sorted(votes, key=_order_of_holding)
 
 
@@ -98,16 +98,12 @@ def _original_name(name: str) -> str:
 def _is_follow_up(meeting: Meeting, name: str) -> bool:
     """Return whether a vote is a run-off, repeat or show of hands of another vote (rule 3)."""
     original = _original_name(name)
-    if original == name:
-        return False
-    item = meeting.item(original)  # one that has opened in advance is not among `votes`
-    return item is not None and bool(item.draft.questions)
+    # An original that has opened in advance is on the agenda, and not among the `votes`.
+    return original != name and meeting.item(original) is not None
 
 
 def _order_of_holding(vote: MeetingVote) -> float:
     """Return a sort key: the time at which a vote was entered or opened. Unopened ones go last."""
-    if vote.has_own_election:  # it opened before the meeting began
-        return 0
     return vote.hands_us or vote.opened_us or inf
 
 

@@ -51,7 +51,16 @@ from quorate_counting.publishing.sentences import Translate
 from quorate_office.elections import refilling
 from quorate_office.elections.closing import Doubt
 from quorate_office.i18n import translations
-from quorate_office.meetings import chairing, doubts, guards, secret, votes, write_ins
+from quorate_office.meetings import (
+    advance,
+    agenda,
+    chairing,
+    doubts,
+    guards,
+    secret,
+    votes,
+    write_ins,
+)
 from quorate_office.meetings.refilling import add_refill
 from quorate_office.publishing import fetch_publication
 from quorate_office.roll.credentials import open_codes
@@ -206,7 +215,9 @@ def close(
         vote = _opened_vote(client, name, which)
         accepts = partial(_confirm_closing, vote.name, yes=yes)
         votes.close_vote(client, vote, accepts, officer_folder(codes))
-        vote = votes.find_vote(client.get_meeting(name), vote.name)
+        meeting = client.get_meeting(name)
+        vote = votes.find_vote(meeting, vote.name)
+        agenda.show_closed(client, meeting, vote)
         if vote.awaits_paper:
             document = {"meeting": name, "outcome": "AWAITS_PAPER", **vote_json(vote)}
             line = f"closed: {vote.name}, {vote.draft.title}; it waits for its paper ballots"
@@ -215,14 +226,15 @@ def close(
             )
             return
         if vote.draft.secret and vote.state != VoteState.ANNULLED:
-            _open_ballots(client, officer_folder(codes), name, vote.name)
+            _open_ballots(client, officer_folder(codes), name, vote.election)
         show_result(settings, client, vote, wait=True)
         console.print_note(*next_step(settings, client, codes, name, vote.name))
 
 
 def _paper_steps(settings: Settings, name: str, vote: MeetingVote) -> list[str]:
-    enter = console.command_line("quorate", "paper", "enter", vote.name, *settings.flags())
-    close = console.command_line("quorate", "meeting", "close", name, *settings.flags())
+    enter = console.command_line("quorate", "paper", "enter", vote.election, *settings.flags())
+    which = [vote.name] if vote.has_own_election else []  # it is never the latest vote
+    close = console.command_line("quorate", "meeting", "close", name, *which, *settings.flags())
     return [
         f"{vote.ballots - vote.paper_ballots} voted online, and {vote.paper_marks} on paper",
         f"Enter the papers by {format_time(from_microseconds(vote.paper_deadline_us))}: {enter}",
@@ -280,13 +292,13 @@ def show_result(  # noqa: PLR0913 - a vote, and what its command adds
     first: Sequence[str] = (),
 ) -> None:
     """Print a vote's result, after the lines `first`. Its JSON also gets the `facts`."""
-    results = client.wait_results(vote.name) if wait else client.get_results(vote.name)
+    results = client.wait_results(vote.election) if wait else client.get_results(vote.election)
     require_available(results)
-    publication = fetch_publication(client, vote.name, results)
+    publication = fetch_publication(client, vote.election, results)
     document = json.loads(write_json(publication)) | dict(facts or {})
     lines = [*first, *result_lines(publication), *several_office_lines([publication])]
     if publication.awaits_review:
-        lines.append(f"Review the write-ins: {_review_command(settings, vote.name)}")
+        lines.append(f"Review the write-ins: {_review_command(settings, vote.election)}")
     console.print_result(document, *lines, as_json=settings.json)
 
 
@@ -421,7 +433,7 @@ def annul(
     with settings.client() as client:
         vote = _opened_vote(client, name, which)
         confirm(f"Annul {vote.name}, {vote.draft.title}? This cannot be undone.", yes=yes)
-        votes.annul_vote(client, Path(), vote.name, reason)
+        votes.annul_vote(client, Path(), vote.election, reason)
     document = {"meeting": name, "vote": vote.name, "outcome": "DONE"}
     console.print_result(document, f"annulled: {vote.name}", as_json=settings.json)
 
@@ -446,6 +458,7 @@ def end(
             )
         if meeting.state != MeetingState.ENDED:
             guards.require_papers_finished(meeting)
+            advance.require_closed(meeting)
             if objection := guards.objection_to_ending(meeting):
                 console.warn(objection)
             confirm(f"End {name}? Nobody can check in or vote afterwards.", yes=yes)
