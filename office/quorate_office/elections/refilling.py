@@ -91,7 +91,7 @@ def _seats_around(client: Client, folder: Path, first: Vote) -> list[Seat]:
     if not first.meeting:
         return read_seats(client, folder, look_up(client, first.whole))
     items = main_items(client.get_meeting(first.meeting))
-    names = [item.name for item in items if item.draft.questions]
+    names = [item.election for item in items if item.draft.questions]
     seats = list[Seat]()
     for name in dict.fromkeys([first.name, *names]):
         if vote := look_up_or_none(client, name):

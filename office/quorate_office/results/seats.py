@@ -11,7 +11,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from quorate_client import ActionOutcome, ActionResult, Client
+from quorate_client import ActionOutcome, Client, LocalError, NotDone, OutcomeUnknown
+from quorate_client.errors import local_error
+from quorate_common.messages import message_of
 from quorate_counting.people import listed_question, winners_of
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.questions import Question
@@ -147,17 +149,25 @@ def read_seats(
     ]
 
 
-def note_new_vote(client: Client, folder: Path, name: str) -> ActionResult:
-    """Add the missing remarks on an announced vote, if that is a new vote on a seat."""
-    result = ActionResult(ActionOutcome.DONE)
+def note_new_vote(client: Client, folder: Path, name: str) -> None:
+    """Add the missing remarks, if an announced vote is a new vote on a seat. Raises LocalError."""
     if not read_name(name):
-        return result
-    for seat in read_seats(client, folder, look_up(client, name)):
-        for part, remark in seat.unnoted:
-            result = client.add_remark(part.name, remark)
-            if result.outcome != ActionOutcome.DONE:
-                return result
-    return result
+        return
+    try:
+        for seat in read_seats(client, folder, look_up(client, name)):
+            for part, remark in seat.unnoted:
+                if (outcome := client.add_remark(part.name, remark).outcome) != ActionOutcome.DONE:
+                    raise _unnoted(outcome.name)
+    except (NotDone, OutcomeUnknown) as error:  # these would deny that the vote is announced
+        raise _unnoted(message_of(error)) from None
+
+
+def _unnoted(reason: str) -> LocalError:
+    text = (
+        f"the new vote is announced, but the first result has no remark on it yet ({reason}); "
+        "repeat this step"
+    )
+    return local_error(text, code="seat-unnoted", reason=reason)
 
 
 def _read_result(client: Client, name: str) -> Publication | None:

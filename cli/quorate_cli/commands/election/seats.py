@@ -6,7 +6,6 @@ from typing import Annotated
 import typer
 
 from quorate_cli.commands.election.decisions import Again, hold_further_vote
-from quorate_cli.options.actions import require_done
 from quorate_cli.options.codes import CodesOption
 from quorate_cli.options.common import (
     EndOption,
@@ -74,7 +73,7 @@ def fill_seat(  # noqa: PLR0913 - an election has that many properties
             raise typer.BadParameter(f"{name} is a meeting's vote; use `quorate meeting fill-seat`")
         seat = choose_seat(client, folder, vote, winner, question_id)
         if under_way := seat.under_way:
-            require_done(note_new_vote(client, folder, under_way.name))
+            note_new_vote(client, folder, under_way.name)
             document = {"election": under_way.name, "outcome": "UNCHANGED"}
             message = f"already announced: {under_way.name}"
             console.print_result(document, message, as_json=settings.json)

@@ -395,7 +395,10 @@ def fill_seat(  # noqa: PLR0913 - one argument per option
     """
     folder = officer_folder(codes)
     with settings.client() as client, repeat_hint(settings, name):
-        first = look_up(client, _opened_vote(client, name, which).name)
+        first = look_up(client, _opened_vote(client, name, which).election)
+        if not first.meeting:
+            command = console.command_line("quorate", "election", "fill-seat", first.name, winner)
+            raise typer.BadParameter(f"this vote was held in advance; use {command}")
         seat = choose_seat(client, folder, first, winner, question_id)
         if seat.under_way:
             new_name = seat.under_way.name

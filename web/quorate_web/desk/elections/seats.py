@@ -81,7 +81,10 @@ async def fill(ctx: DeskContext) -> Response:
     except FormError as invalid:
         return await _show(ctx, refill, invalid.errors[0])
     except LocalError as error:
-        field = _FIELD_OF_ERROR.get(getattr(message_of(error), "code", ""))
+        code = getattr(message_of(error), "code", "")
+        if code == "seat-unnoted":  # the new vote's page says so, and offers the remark
+            return redirect("/election", name=refill.name)
+        field = _FIELD_OF_ERROR.get(code)
         problem = describe_error(error)
         return await _show(ctx, refill, FieldError(field, problem) if field else problem)
 
@@ -93,8 +96,8 @@ async def remark(ctx: DeskContext) -> Response:
 
 
 async def _note(ctx: DeskContext, name: str) -> Response:
-    result = await ctx.desk.run(partial(note_new_vote, folder=ctx.desk.folder, name=name))
-    return ctx.after_action(result, lambda: redirect("/election", name=name))
+    await ctx.desk.run(partial(note_new_vote, folder=ctx.desk.folder, name=name))
+    return redirect("/election", name=name)
 
 
 async def _open(ctx: DeskContext, refill: Refill, names: Sequence[str]) -> Response:
