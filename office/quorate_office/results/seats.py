@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from quorate_client import ActionOutcome, Client, LocalError, NotDone, OutcomeUnknown
+from quorate_client import ActionOutcome, Client, LocalError, NotDone, Unknown
 from quorate_client.errors import local_error
 from quorate_common.messages import message_of
 from quorate_counting.people import listed_question, winners_of
@@ -158,7 +158,7 @@ def note_new_vote(client: Client, folder: Path, name: str) -> None:
             for part, remark in seat.unnoted:
                 if (outcome := client.add_remark(part.name, remark).outcome) != ActionOutcome.DONE:
                     raise _unnoted(outcome.name)
-    except (NotDone, OutcomeUnknown) as error:  # these would deny that the vote is announced
+    except (NotDone, Unknown) as error:  # these would deny that the vote is announced
         raise _unnoted(message_of(error)) from None
 
 
