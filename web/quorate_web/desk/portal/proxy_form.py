@@ -86,7 +86,7 @@ def form_items(
     items = list[FormItem]()
     for vote in meeting.votes:
         instruction = request.instructions.get(vote.name)
-        if instruction is None and not is_unopened(vote):
+        if vote.draft.in_advance or (instruction is None and not is_unopened(vote)):
             continue
         papers = list[BallotQuestion]()
         if is_unopened(vote) and not vote.draft.secret:
