@@ -1,6 +1,7 @@
-"""Passes a command's intent to the stores that it opens: to read only, or to migrate at any cost.
+"""Passes a command's intent to the stores that it opens: only to read, or to migrate in any case.
 
-The rules are in `quorate_office.store.migration`. This is apart, since every command imports it.
+The rules are in `quorate_office.store.migration`. This module is separate so that every command can
+import it without loading the store.
 """
 
 import os

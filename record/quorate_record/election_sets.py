@@ -1,7 +1,7 @@
-"""The terms of a set: separate elections, its parts, which officers and members meet as one.
+"""The terms of a set: several elections, its parts, which officers and members handle as one.
 
-Each part has its own definition, electorate and record, and none of these mentions the set. An
-audit needs only the `PartList`.
+Each part has its own definition, electorate and record, and none of these mentions the set. So an
+audit does not need these terms, but only the list of the parts' hashes, `PartList`.
 """
 
 from dataclasses import dataclass

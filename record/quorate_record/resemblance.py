@@ -4,8 +4,8 @@ The client refuses some decisions by it, and results and audits warn of others. 
 review invalid and enters no count, since it needs Unicode's tables, which differ between versions.
 
 1. Names that differ only in case, accents, punctuation or word order are one person's.
-2. A spelling is *part* of a name if each of its words is another word of that name. A word may be
-   an initial, but not all of them. One word may have a typo.
+2. A spelling is *part* of a name if each of its words matches a different word of that name. Some
+   of its words may be initials, but not all. One word may have a typo.
 3. A typo never changes a word's first or last letter, unless it swaps two letters. So Paula is not
    Paul, and Jenny is not Penny. A word with a digit has no typos.
 4. A spelling is *unlike* the name that it counts for if neither rule 1 nor rule 2 holds, or if it

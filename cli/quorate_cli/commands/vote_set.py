@@ -1,6 +1,7 @@
 """`quorate vote` in a set of elections: the voter's ballots, one after the other.
 
-Rule 1. The fingerprint on the letter covers the hashes of all parts. No other ballot is sealed.
+Rule 1. The fingerprint on the letter covers the hashes of all parts. A ballot is encrypted only for
+        an election with one of those hashes.
 Rule 2. Prepared answers are checked for all ballots before the first is sent.
 Rule 3. A ballot that is cast is passed over, so repeating the command finishes the rest.
 """

@@ -1,1 +1,1 @@
-"""The encrypted archive that every backup is, and writing one under a name of its own."""
+"""The format of a backup, which is an encrypted archive, and making a single backup by hand."""

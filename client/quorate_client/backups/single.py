@@ -3,7 +3,8 @@
 Rule 1: it is encrypted to the `backup.pub` beside the profile. A profile without one, such as a
         named operator's, uses the key on which the nodes agree.
 Rule 2: it replaces only an older backup of the same cluster. A recovered cluster counts as the
-        same, despite its new id. An encrypted file that cannot be opened here may be anything.
+        same, despite its new id. An encrypted file that cannot be opened here is not replaced,
+        since it may be another cluster's.
 """
 
 from collections.abc import Collection, Iterable, Sequence

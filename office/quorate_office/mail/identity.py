@@ -1,4 +1,4 @@
-"""Tells the mail of an election from that of an earlier one with the same name."""
+"""Separates an election's mail from that of an earlier election which had the same name."""
 
 from collections.abc import Sequence
 

@@ -1,4 +1,7 @@
-"""Tells a mailing, between two mails, that it must end its round."""
+"""Checks between two mails whether a mailing must pause for single mails, or stop at the end.
+
+Single mails go before a mailing. A mailing that asks for votes stops when voting is over.
+"""
 
 import time
 from collections.abc import Callable

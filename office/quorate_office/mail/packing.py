@@ -1,16 +1,18 @@
-"""Decides when mail is packed; `packs` says how.
+"""Decides when the records of sent mail are packed to save room. `packs` does the packing.
 
-Rule 1. A desk packs an election's batches PACK_AFTER_S after its end. A batch that may still get
-        bounces waits.
+A batch is one mailing, such as an election's invitations, with a record for each recipient.
+
+Rule 1. A desk packs an election's batches PACK_AFTER_S after its end. A batch waits while its mails
+        may still come back as bounces.
 Rule 2. If a shared store has no room for new mail, the elections that have ended are packed at
         once, the earliest first, until it has.
-Rule 3. Mail about a name that the cluster does not know, such as a draft's, ends with its last
-        batch, once that can get no more bounces.
-Rule 4. A call for nominations ends at its deadline. Its news stay whole, since a `code_hash` there
-        says what the member has been told.
-Rule 5. An election's cached marks, which have a row for each member, go when its mail is packed.
-        Looking at its mail makes them again, also if it has none. So a desk keeps dropping those
-        of the elections that ended PACK_AFTER_S ago.
+Rule 3. The cluster may not know the name that a batch is about, such as a draft's. That name counts
+        as ended once its last batch can get no more bounces.
+Rule 4. A call for nominations counts as ended at its deadline. The mails about single nominations
+        are never packed, since their `code_hash` says what each member has been told.
+Rule 5. Packing also drops the election's caches of members (see `marks`), which may have a row for
+        each member. Looking at the election's mail fills them again, even if it has no mail. So a
+        desk keeps dropping those of the elections that ended PACK_AFTER_S ago.
 """
 
 import time

@@ -10,7 +10,8 @@ Rule 2. A voter has a row or an entry in a batch, never both. One transaction re
         other.
 Rule 3. An entry's address is that of the addressee with its number and hash. So a changed address
         is stored once, however many mails went there.
-Rule 4. A packed delivery has no token, so a bounce does not find it.
+Rule 4. A packed delivery has lost the token by which a bounce is matched, so later bounces are
+        ignored.
 """
 
 import json

@@ -1,4 +1,4 @@
-"""The invited members who do not know of a change."""
+"""The invited members who have not yet been told of a meeting's changes, or of a cancellation."""
 
 from collections.abc import Sequence
 from typing import NamedTuple

@@ -5,8 +5,9 @@ Rule 2. No store is migrated while the folder's cluster holds an upgrade. The ho
         cluster's folder, and from the nodes if they answer.
 Rule 3. No store is migrated while another program has its file open. Every released desk keeps it
         open, and a reader of this version has an older file open only to copy it.
-Rule 4. A commit gives a shared office its writer's version, which locks older desks out too. So
-        rule 2 applies to it, and it is refused while a desk of another folder runs the jobs.
+Rule 4. The first commit of this version to a shared office marks that as newer, which locks older
+        desks out too. So rule 2 applies to that commit, and it is also refused while a desk of
+        another folder runs the office's background jobs.
 Rule 5. A hosted desk does not wait for other folders' desks. Its operator cannot stop those, and
         they are upgraded after the server.
 Rule 6. The user can override all refusals: see `migration_choice`.

@@ -1,7 +1,7 @@
-"""The files that keep changes which somebody made to a code list's file, and which do not apply.
+"""The files into which hand edits of the codes file are moved, since such edits do not apply.
 
-Such a file may be in any encoding, or end anywhere, so nobody can be removed from it reliably. An
-erasure deletes it whole.
+Such a file may be in any encoding, or be cut short, so one person's row cannot be removed from it
+reliably. Erasing anybody therefore deletes the whole file.
 """
 
 from hashlib import sha256

@@ -1,4 +1,4 @@
-"""Whether stopping some nodes would stop the voting only because others are down."""
+"""Finds out whether stopping some nodes would take the majority away, because others are down."""
 
 import time
 from collections.abc import Collection, Sequence

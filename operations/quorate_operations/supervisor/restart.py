@@ -1,8 +1,9 @@
 """`quorate node restart`: restarting nodes and web servers of a running `quorate up`.
 
-Rule 1: this process stops the old process, and `up` starts the new one from the installed program.
-Rule 2: `up` may be of the previous version, as in a rolling upgrade. That one knows no request for
-a restart, but starts a stopped node on request (`start_requests`). So both requests are made.
+Rule 1: this command stops the old process, and `up` starts the new one from the installed program.
+Rule 2: during a rolling upgrade, `up` may still be of the previous version. That version may not
+        know the request to restart a node, but it knows the request to start a stopped one
+        (`start_requests`). So this command makes both.
 """
 
 import os

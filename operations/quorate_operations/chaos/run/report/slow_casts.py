@@ -1,8 +1,8 @@
-"""Finding the casts that waited long although a healthy majority stood.
+"""Finding the casts that waited long although a majority of the nodes was working.
 
-A majority stands until a fault leaves none that can work, and again once the nodes are ready after
-that fault. It is settled when it has stood for `SETTLED_AFTER_S`. A cast is slow if it waited
-longer than `SLOW_S` within one such settled time, whatever its outcome.
+A majority *stands* from the moment that the nodes are ready, until a fault leaves too few that can
+work. It is *settled* once it has stood for `SETTLED_AFTER_S`. A cast is slow if it waited longer
+than `SLOW_S` while a majority was settled without a break, whatever its outcome.
 
 A slow cast breaks no guarantee, since a busy machine can cause it too.
 """
