@@ -9,6 +9,7 @@ from typing import Annotated
 
 import typer
 
+from quorate_cli.options.advance import open_with_notice
 from quorate_cli.options.common import (
     Settings,
     check_name,
@@ -44,6 +45,7 @@ from quorate_office.mail.carrier import MailboxFailure
 from quorate_office.mail.link_requests import COUNTED_DAYS, Usage, usage
 from quorate_office.mail.planning import REMINDER_GAP_S
 from quorate_office.mail.singles import is_dispatched, read_single_mail, send_again
+from quorate_office.roll.credentials import open_codes
 
 _FAILURES = Search(category="failed", limit=10)
 """The failed deliveries that a run's report lists."""
@@ -481,6 +483,9 @@ def send(  # noqa: PLR0913 - the options
             shown_preview = [] if yes else preview
             console.print_note(*shown_preview, *mail.plan_lines(plan, request.kind))
             confirm("Send?", yes=yes)
+        if plan.to_send and plan.audience.election.advance:
+            codes = open_codes(mailer.codes)
+            open_with_notice(settings, client, codes, request.election, request.kind)
         with _sending(settings, plan) as show_progress:
             report = mailer.send(client, request, wait=wait, progress=show_progress)
         if plan.audience.election.decision:  # those whom it leaves out get single mails

@@ -23,7 +23,7 @@ from quorate_client.errors import LocalError, local_error
 from quorate_common.messages import message_of
 from quorate_office import sharing
 from quorate_office.letters.mailing import is_set_up_in, with_portal, with_servers
-from quorate_office.letters.recipients import AddressBook
+from quorate_office.letters.recipients import AddressBook, Only
 from quorate_office.letters.wording import Wording
 from quorate_office.mail.audience import (
     Audience,
@@ -37,6 +37,12 @@ from quorate_office.mail.automatic import follow_invitation
 from quorate_office.mail.carrier import Carrier
 from quorate_office.mail.compose import Composer, Words
 from quorate_office.mail.deliveries import SingleKind
+from quorate_office.mail.enclosing import (
+    enclosed_ids,
+    invited_with,
+    log_enclosures,
+    with_enclosures,
+)
 from quorate_office.mail.entries import address_book
 from quorate_office.mail.interruptions import Precedence, VotingWatch
 from quorate_office.mail.ledger import (
@@ -262,7 +268,7 @@ class Mailer(Carrier, Reminders, Tracking):
         self, client: Client, name: str, logins: Collection[str]
     ) -> Request | None:
         """Return the resend that brings voters their new codes, if the invitations are out."""
-        subject = look_up(client, name, meetings=True).with_siblings
+        subject = look_up(client, invited_with(self._folder, name), meetings=True).with_siblings
         name = subject.name
         batches = self.batches(subject)
         if not any(batch.kind == Kind.INVITATION for batch in batches):
@@ -276,6 +282,7 @@ class Mailer(Carrier, Reminders, Tracking):
     ) -> Iterator[tuple[Letter, Mail]]:
         """Yield each voter's invitation for `send_one`, as asked for at the portal."""
         subject, book = self._subject(client, Request(name))
+        subject = _with_enclosures(client, book, subject, logins)
         words = self.words(name, Kind.INVITATION)
         for letter in book.recipients(logins).letters:
             if letter.email and book.is_current(letter):
@@ -386,6 +393,8 @@ class Mailer(Carrier, Reminders, Tracking):
         voted = who_has_voted(book, subject, request.kind, only)
         audience = with_voters(subject, recipients.letters, recipients.others, voted)
         audience = replace(audience, only=only)
+        if request.kind.has_code:
+            audience = _with_enclosures(client, book, audience, only)
         if request.kind == Kind.RESULTS:
             audience = with_participation(client, book, audience)
         if request.kind == Kind.REMINDER:
@@ -568,6 +577,11 @@ class Mailer(Carrier, Reminders, Tracking):
         return plan, saved_batch
 
 
+def _with_enclosures(client: Client, book: AddressBook, audience: Audience, only: Only) -> Audience:
+    election = with_enclosures(client, book.directory.codes, audience.election, only)
+    return replace(audience, election=election)
+
+
 @contextmanager
 def _recording(queue: MailQueue, kind: Kind, plan: Plan, batch: int) -> Generator[None]:
     """Record in a meeting's `Mailings` whom the block mails. It does nothing for an election."""
@@ -577,12 +591,15 @@ def _recording(queue: MailQueue, kind: Kind, plan: Plan, batch: int) -> Generato
         return
     mailings = meeting.mailings(queue.store)
     logins = {delivery.voter for delivery in plan.pending}
-    numbers = [letter.number for letter in plan.audience.letters if letter.name in logins]
+    readers = [letter for letter in plan.audience.letters if letter.name in logins]
+    numbers = [reader.number for reader in readers]
+    enclosed = enclosed_ids(plan.audience.election, readers)
 
     def begin() -> None:
         with queue.store.transaction():
             meeting.keep_edition(queue.store)
             mailings.begin_round(kind, meeting.digest, batch, numbers)
+            log_enclosures(queue.store, meeting.election.name, enclosed)
 
     sharing.retrying(begin)
     yield
