@@ -261,6 +261,10 @@ class CommandLine:
         end = f"--end={runoff.ends.isoformat()}"
         self._run("election", "runoff", first.name, *names, end, "--yes")
 
+    def fill_seat(self, first, winner, new_vote, *options):
+        end = f"--end={new_vote.ends.isoformat()}"
+        self._run("election", "fill-seat", first.name, winner, end, "--yes", *options)
+
     def close(self, election):
         self._run("election", "close", election.name, "--yes")
 

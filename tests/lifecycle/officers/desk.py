@@ -333,6 +333,13 @@ class Desk(CommandLine):
         names = {"runoff_name": runoff.name, "runoff_title": runoff.name}
         self._manage(first, "runoff", runoff_ends=f"{runoff.ends:%Y-%m-%dT%H:%M}", **names)
 
+    def fill_seat(self, first, winner, new_vote):
+        self._open("/election", name=first.name)
+        if winner not in self._page.links:
+            raise RefusedError(f"the seat of {winner} is not offered: {self._text}")
+        self._show(self._browser.get(self._page.links[winner]))
+        self._send("/election/seat", if_asked={"ends": f"{new_vote.ends:%Y-%m-%dT%H:%M}"})
+
     def close(self, election):
         self._open("/election", name=election.name)
         # The question about uninvited members is answered at once, so that a mishap meets the end.

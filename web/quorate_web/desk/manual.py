@@ -35,6 +35,7 @@ _SCREENS = {
     "/election/remark",
     "guides/next-year": "/log",
     "guides/nominations": "/nominations",
+    "guides/offices": "/election/seat /election/seat-remark",
     "guides/paper": "/paper",
     "guides/secret-ballots": "/secret /caveats",
     "guides/secret-ballots-with-trustees": "/sealed /trustees /hand-in",
