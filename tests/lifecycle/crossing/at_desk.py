@@ -208,6 +208,11 @@ class AtDesk(Secretary):
         if runoff.is_sealed:
             self._drafts[runoff] = self.page.address
 
+    def fill_seat(self, first, winner, new_vote):
+        super().fill_seat(first, winner, new_vote)
+        if new_vote.is_sealed and not new_vote.meeting:
+            self._drafts[new_vote] = self.page.address
+
     # While members vote
 
     def invite(self, vote):

@@ -138,6 +138,14 @@ class AtTerminal(CommandLine):
         self._run("election", "runoff", first.name, *options, "--yes")
         self._drafts[runoff] = file
 
+    def fill_seat(self, first, winner, new_vote):
+        if first.meeting:
+            self._run("meeting", "fill-seat", first.meeting.name, first.name, winner, "--yes")
+            return
+        file = self._file_of(new_vote)
+        super().fill_seat(first, winner, new_vote, f"--output={file}")
+        self._drafts[new_vote] = file
+
     # While members vote
 
     def invite(self, vote):

@@ -57,6 +57,7 @@ BY_VERB = {
     "certificate": "/certificate election:certificate",
     "audit": "record:fetch",
     "run-off": "/election/runoff /meeting/runoff election:runoff meeting:runoff",
+    "fill-seat": "/election/seat election:fill-seat meeting:fill-seat",
     "remark": """
         /election/confirm /meeting/end /election/remark
         election:confirm meeting:end election:remark
@@ -108,6 +109,7 @@ WITHOUT_VERB = {
     """,
     "They are another way to the same end as a verb's": """
         /paper/find /paper/slips /paper/totals /paper/remove meeting:replace-code
+        /election/seat-remark
     """,
     "They follow a restore": """
         /restored /restored/again /restored/done /election/reopen

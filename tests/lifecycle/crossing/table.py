@@ -29,6 +29,7 @@ record        no-record  +       +         no-record     +           no-record  
 certificate   +          +       +         +             +           +          +          +               +          +               +
 audit         no-record  +       +         no-record     +           no-record  no-record  +               no-record  +               no-record
 run-off       +          +       +         +             +           motion     +          +               +          +               +
+fill-seat     +          +       +         +             +           no-seat    +          +               +          +               +
 remark        +          +       +         +             +           +          +          +               +          +               +
 copy          +          +       +         +             +           +          +          +               +          +               +
 annul         +          +       +         +             +           +          +          +               +          +               +
@@ -53,6 +54,10 @@ REFUSALS = {
     "no-paper": Refusal(
         "reference/election-file.md",
         "The last voter's ballot closes the election. The ballot says so. Not with `paper`",
+    ),
+    "no-seat": Refusal(
+        "guides/offices.md",
+        "Motions, party lists and choices such as a venue have no seat to fill again.",
     ),
     "motion": Refusal(
         "guides/motions-and-quorum.md",

@@ -211,6 +211,19 @@ def run_off(year, vote):
         year.make_final(runoff)
 
 
+def fill_seat(year, vote):
+    """The run-off's winner declines. Its result names the new vote, and keeps its figures."""
+    won = year.votes[-1]
+    if not vote.meeting:
+        year.make_final(vote)
+    new_vote = year.prepare_new_vote(won)
+    year.hold(new_vote)
+    for text in _check_result(year, won):
+        assert "new vote on seat 1" in text, f"the remark is missing: {text}"
+    if not vote.meeting:
+        year.make_final(new_vote)
+
+
 def remark(year, vote):
     year.make_final(vote)
     year.officer.add_remark(vote, REMARK)
@@ -302,6 +315,7 @@ VERBS = {
     "certificate": certificate,
     "audit": audit,
     "run-off": run_off,
+    "fill-seat": fill_seat,
     "remark": remark,
     "copy": copy,
     "annul": annul,

@@ -204,7 +204,9 @@ class Year:
         self.count(vote)
 
     def make_final(self, vote):
-        """End the meeting, or confirm a secret ballot's result."""
+        """End the meeting, or confirm a secret ballot's result, unless that is done."""
+        if vote.stage == "final":
+            return
         if vote.meeting:
             self.officer.end_meeting(vote.meeting)
         elif vote.is_sealed:
@@ -219,12 +221,28 @@ class Year:
         [first] = tied or vote.parts
         runoff = first.next_round(name, self.in_days(3), self.members, is_tied=is_tied)
         self.officer.hold_runoff(first, runoff)
-        self.votes.append(runoff)
-        if runoff.meeting:
-            runoff.voters = vote.voters
-            self.await_state(runoff, "OPEN")
-            self.move_on(runoff, "open")
-        return runoff
+        return self._add_further_vote(runoff, vote)
+
+    def prepare_new_vote(self, won):
+        """Return the new vote on the seat that was won in the last run-off of the first vote."""
+        parts = self.votes[0].parts
+        [first] = [part for part in parts if part.question == won.question]
+        [winner] = won.leaders
+        name = f"{first.name}-refill-1"
+        if won.is_sealed and not won.meeting:
+            name = f"{first.name}: new vote on seat 1"
+        new_vote = won.copy(name, self.in_days(3), self.members)
+        new_vote.choices = tuple(choice for choice in first.choices if choice != winner)
+        self.officer.fill_seat(won, winner, new_vote)
+        return self._add_further_vote(new_vote, won)
+
+    def _add_further_vote(self, further, before):
+        self.votes.append(further)
+        if further.meeting:
+            further.voters = before.voters
+            self.await_state(further, "OPEN")
+            self.move_on(further, "open")
+        return further
 
     # After the result
 
