@@ -8,18 +8,31 @@ Rule 3. Members read a secret ballot's name as its title, so that name is made l
 """
 
 import re
-from functools import cache
 from typing import NamedTuple
 
-from quorate_counting.publishing.sentences import Translate
-from quorate_office.i18n import LANGUAGES, SOURCE_LANGUAGE, translations
+from quorate_office.i18n import SOURCE_LANGUAGE
 
 _NUMBER = "[1-9][0-9]{0,4}"
 _NAME = re.compile(
     f"(?P<first>.+)-refill-(?P<seat>{_NUMBER})(?:-(?P<attempt>{_NUMBER}))?(?:-hands)?"
 )
 """In a meeting, a show of hands may take the new vote's place."""
-_ENDS_IN_NUMBER = re.compile(r"[0-9]\)?$")
+_TITLE_WORDS = {
+    "en": ": new vote on seat ",
+    "de": ": Nachwahl für Sitz ",
+    "es": ": nueva votación para el puesto ",
+    "fr": " : nouveau vote pour le siège ",
+    "it": ": nuova votazione per il seggio ",
+    "nl": ": nieuwe stemming voor zetel ",
+    "pl": ": nowe głosowanie na mandat ",
+    "pt": ": nova votação para o lugar ",
+}
+"""Stored votes are recognised by these words. So they never change, and are in no catalogue."""
+_LANGUAGE_OF = {words: language for language, words in _TITLE_WORDS.items()}
+_TITLE = re.compile(
+    rf"(?P<first>.+)(?P<words>{'|'.join(_LANGUAGE_OF)})(?P<seat>{_NUMBER})"
+    rf"(?: \((?P<attempt>{_NUMBER})\))?"
+)
 
 
 class NewVote(NamedTuple):
@@ -39,8 +52,8 @@ class NewVote(NamedTuple):
     @property
     def title(self) -> str:
         """Its title."""
-        template = _title_template(translations(self.language).gettext)
-        title = template.format(title=self.first, seat=self.seat)
+        words = _TITLE_WORDS.get(self.language, _TITLE_WORDS[SOURCE_LANGUAGE])
+        title = f"{self.first}{words}{self.seat}"
         return title if self.attempt == 1 else f"{title} ({self.attempt})"
 
 
@@ -53,27 +66,9 @@ def read_name(name: str) -> NewVote | None:
 
 def read_title(title: str) -> NewVote | None:
     """Return the new vote that has this title, in any language."""
-    if ":" not in title or not _ENDS_IN_NUMBER.search(title):  # spares loading the catalogues
-        return None
-    for language in LANGUAGES:
-        if match := _title_pattern(language).fullmatch(title):
-            return _from_match(match, language)
-    return None
+    match = _TITLE.fullmatch(title)
+    return None if match is None else _from_match(match, _LANGUAGE_OF[match["words"]])
 
 
 def _from_match(match: re.Match[str], language: str) -> NewVote:
     return NewVote(match["first"], int(match["seat"]), int(match["attempt"] or 1), language)
-
-
-def _title_template(gettext: Translate) -> str:
-    # Stored votes are recognised by this text, so neither it nor a translation may change.
-    template = gettext("{title}: new vote on seat {seat}")
-    return " ".join(template.split())  # with plain spaces, for officers to type
-
-
-@cache
-def _title_pattern(language: str) -> re.Pattern[str]:
-    template = re.escape(_title_template(translations(language).gettext))
-    pattern = template.replace(re.escape("{title}"), "(?P<first>.+)")
-    pattern = pattern.replace(re.escape("{seat}"), f"(?P<seat>{_NUMBER})")
-    return re.compile(rf"{pattern}(?: \((?P<attempt>{_NUMBER})\))?")

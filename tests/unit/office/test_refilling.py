@@ -47,7 +47,8 @@ def question(**fields):
 @pytest.mark.parametrize("attempt", [1, 12])
 def test_name_and_title_lead_back_to_the_seat(language, attempt):
     new_vote = NewVote("Board: 2031 (North)", 3, attempt, language)
-    assert read_name(new_vote.name)[:3] == read_name(new_vote.title)[:3] == new_vote[:3]
+    assert read_name(new_vote.name) == new_vote._replace(language="en")
+    assert read_name(new_vote.title) == new_vote
 
 
 @pytest.mark.parametrize("name", ["board", "board-refill", "Board: round 2", "board-refill-0"])
