@@ -5,7 +5,6 @@ the first. `seat_ballot` has its question, and `results.seats` the remark on the
 Everything here raises LocalError.
 """
 
-import re
 from collections.abc import Sequence
 from dataclasses import replace
 from datetime import datetime
@@ -14,21 +13,18 @@ from typing import NamedTuple
 
 from quorate_client import Client, MeetingState, NotFound, SealedStage, WrittenElection
 from quorate_common.messages import Message
-from quorate_counting.publishing.several_offices import shortened
 from quorate_counting.questions import Question
 from quorate_counting.same_person import spelling_key
 from quorate_office.elections import decision_rules, runoff
 from quorate_office.elections.seat_ballot import Field, check_names, field_for, seat_question
-from quorate_office.i18n import translations
 from quorate_office.refusal import Refused
+from quorate_office.results.seat_wording import word_description
 from quorate_office.results.seats import Seat, read_seats
 from quorate_office.votes.agenda_numbers import main_items
 from quorate_office.votes.lookup import look_up, look_up_or_none, read_details, read_sealed
 from quorate_office.votes.seat_names import NewVote
 from quorate_office.votes.vote import Vote
 from quorate_proto.signing.electorate import MAX_NOTICES
-
-_MARKDOWN_SIGN = re.compile(r"[\\`*_\[\]<>#]")
 
 
 class Refill(NamedTuple):
@@ -47,8 +43,7 @@ class Refill(NamedTuple):
 
     def question(self, names: Sequence[str]) -> Question:
         """Return the question with these candidates."""
-        gettext = translations(self.language).gettext
-        return seat_question(self.seat.question, check_names(self.field, names), gettext)
+        return seat_question(self.seat.question, check_names(self.field, names), self.language)
 
 
 def find_seats(seats: Sequence[Seat], winner: str, question: str | None = None) -> list[Seat]:
@@ -145,17 +140,10 @@ def plan_refill(
     definition = replace(
         read_details(client, seat.first, part).definition,
         title=refill.title,
-        description=_describe(refill),
+        # The first description is about all offices, and may have a declaration.
+        description=word_description(refill.leaver, seat.first.title, refill.language),
         questions=(refill.question(names),),
         groups=seat.groups,
     )
     planned = runoff.plan_further_vote(refill.name, definition, ends, read_sealed(client, part))
     return decision_rules.with_first_voters(client, folder, planned, part.name)
-
-
-def _describe(refill: Refill) -> str:
-    """Return the ballot's description. That of the first vote is about all its offices."""
-    gettext = translations(refill.language).gettext
-    text = gettext("{name} does not take the seat that they won in “{title}”. This vote fills it.")
-    plain = text.format(name=refill.leaver, title=shortened(refill.seat.first.title))
-    return _MARKDOWN_SIGN.sub(r"\\\g<0>", plain)

@@ -14,10 +14,10 @@ from quorate_client.errors import local_error
 from quorate_common.messages import message_of
 from quorate_counting.fields import QuestionError
 from quorate_counting.people import worded_like
-from quorate_counting.publishing.sentences import Translate
 from quorate_counting.questions import Question
 from quorate_counting.same_person import identify, spelling_key
 from quorate_counting.written_names import tidy_name
+from quorate_office.results.seat_wording import word_question
 from quorate_office.results.seats import Seat
 
 _KEPT_FOR_YES_OR_NO = frozenset(
@@ -97,14 +97,14 @@ def check_names(field: Field, typed: Sequence[str]) -> list[str]:
     return list(dict.fromkeys(names))
 
 
-def seat_question(first: Question, names: Sequence[str], gettext: Translate) -> Question:
+def seat_question(first: Question, names: Sequence[str], language: str) -> Question:
     """Return the question for one seat of `first` (rule 3). Raises LocalError."""
     fields = first.as_json()
     details = cast("Mapping[str, object]", fields.get("details", {}))
     fields["details"] = {name: details[name] for name in names if name in details}
     fields["choices"] = list(names)
-    if first.seats > 1:  # its text may say how many
-        fields["text"] = gettext("For 1 seat: {text}").format(text=first.text)
+    if first.seats > 1:
+        fields["text"] = word_question(first.text, language)
     if len(names) == 1:
         fields = {key: value for key, value in fields.items() if key in _KEPT_FOR_YES_OR_NO}
         fields["method"] = "yes-no-abstain"

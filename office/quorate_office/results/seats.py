@@ -6,9 +6,9 @@ Rule 2. The remark follows from the new vote's name alone (see `votes.seat_names
         announcing adds it, and any officer can add it after an interruption.
 """
 
-import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
+from itertools import chain
 from pathlib import Path
 
 from quorate_client import ActionOutcome, Client, LocalError, NotDone, Unknown
@@ -17,17 +17,13 @@ from quorate_common.messages import message_of
 from quorate_counting.people import listed_question, winners_of
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.questions import Question
-from quorate_office.i18n import SOURCE_LANGUAGE, translations
 from quorate_office.results.fetching import find_publication
 from quorate_office.results.rounds import with_later_rounds
+from quorate_office.results.seat_wording import names_vote, word_remark
 from quorate_office.votes.lookup import look_up, look_up_or_none
-from quorate_office.votes.seat_names import read_name, read_title
+from quorate_office.votes.seat_names import read_name
 from quorate_office.votes.vote import Vote
-from quorate_proto.signing.electorate import MAX_NOTICE_BYTES
 from quorate_proto.v1.election_pb2 import Election
-
-_MAX_QUOTED_BYTES = 64
-"""For a name and an office, so that a remark has room for the new vote's title."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -106,11 +102,11 @@ class Seat:
         missing = list[tuple[Election, str]]()
         for index, holding in enumerate(self.holdings[1:], 1):
             before = self.as_before(index)
-            title = _cut(holding.vote.title, MAX_NOTICE_BYTES // 2)
-            names_it = re.compile(rf"{re.escape(title)}(?![0-9]| \()")  # seat 1 is not seat 12
-            for part in (part for vote in before.noted for part in vote.standing):
-                if not any(names_it.search(remark.text) for remark in part.corrections.remarks):
-                    missing.append((part, _word_remark(before, holding.vote.title, title)))
+            title = holding.vote.title
+            for part in chain.from_iterable(vote.standing for vote in before.noted):
+                if not any(names_vote(remark.text, title) for remark in part.corrections.remarks):
+                    remark = word_remark(before.winners[-1], self.question.text, title)
+                    missing.append((part, remark))
         return missing
 
 
@@ -243,25 +239,3 @@ def _with_new_votes(client: Client, seat: Seat, by_attempt: Mapping[int, Electio
             vote = replace(vote, title=item.draft.title)
         holdings.append(Holding(vote=vote, is_counted=False))
     return replace(seat, holdings=holdings, attempts=max(by_attempt, default=0))
-
-
-def _word_remark(seat: Seat, whole_title: str, title: str) -> str:
-    new_vote = read_title(whole_title)
-    gettext = translations(new_vote.language if new_vote else SOURCE_LANGUAGE).gettext
-    remark = gettext(
-        "{name} does not take the seat in “{office}”. It is filled again in the vote “{title}”."
-    ).format(
-        name=_cut(seat.winners[-1], _MAX_QUOTED_BYTES),
-        office=_cut(seat.question.text, _MAX_QUOTED_BYTES),
-        title=title,
-    )
-    return _cut(remark, MAX_NOTICE_BYTES)
-
-
-def _cut(text: str, most_bytes: int) -> str:
-    """Return a text on one line, without its middle if it exceeds `most_bytes`."""
-    line = " ".join(text.split()).encode()
-    if len(line) <= most_bytes:
-        return line.decode()
-    half = (most_bytes - len("…".encode())) // 2
-    return f"{line[:half].decode(errors='ignore')}…{line[-half:].decode(errors='ignore')}"

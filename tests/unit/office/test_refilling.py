@@ -13,7 +13,7 @@ from quorate_counting.registry import METHODS
 from quorate_office.elections import refilling
 from quorate_office.elections.candidacies import candidacy_warnings
 from quorate_office.elections.seat_ballot import Candidate, check_names, field_for, seat_question
-from quorate_office.i18n import LANGUAGES, translations
+from quorate_office.i18n import LANGUAGES
 from quorate_office.results.seats import Holding, read_seats
 from quorate_office.votes.seat_names import NewVote, read_name
 from quorate_office.votes.vote import Vote
@@ -108,8 +108,8 @@ def test_every_method_fills_one_seat_and_a_lone_candidate_faces_yes_or_no(method
         details={"Dan": {"statement": "Trust me"}, "Ann": {"statement": "No, me"}},
         **({"grades": ["poor", "good"]} if "judgment" in method else {}),
     )
-    contested = seat_question(first, ["Dan", "Zoe"], str)
-    lone = seat_question(first, ["Dan"], str)
+    contested = seat_question(first, ["Dan", "Zoe"], "en")
+    lone = seat_question(first, ["Dan"], "en")
     assert (contested.rule, lone.method) == (first.rule, "yes-no-abstain")
     assert contested.max == (1 if first.method == "plurality" else 2)
     for asked in (contested, lone):
@@ -129,7 +129,7 @@ def test_every_method_fills_one_seat_and_a_lone_candidate_faces_yes_or_no(method
     ],
 )
 def test_limits_follow_the_one_seat(fields, expected):
-    asked = seat_question(question(seats=2, **fields), ["A", "B", "C"], str)
+    asked = seat_question(question(seats=2, **fields), ["A", "B", "C"], "en")
     assert {name: getattr(asked, name) for name in expected} == expected
 
 
@@ -138,15 +138,17 @@ def test_lone_candidate_needs_the_first_votes_majority():
     first = question(
         method="plurality", majority=two_thirds, none_of_the_above=True, write_ins=True
     )
-    lone = seat_question(first, ["Dan"], str)
+    lone = seat_question(first, ["Dan"], "en")
     assert (lone.choices, lone.majority) == (("Dan",), first.majority)
-    assert seat_question(question(method="plurality", majority=HALF), ["Dan"], str).majority is None
+    assert (
+        seat_question(question(method="plurality", majority=HALF), ["Dan"], "en").majority is None
+    )
 
 
 @pytest.mark.parametrize("language", LANGUAGES)
 def test_text_that_states_the_first_votes_seats_gets_no_warning(language):
     first = question(method="plurality", seats=3, text="Elect three auditors")
-    asked = seat_question(first, ["Dan", "Zoe"], translations(language).gettext)
+    asked = seat_question(first, ["Dan", "Zoe"], language)
     assert other_seats(asked, "Election of 3 auditors") == 0
 
 
@@ -165,12 +167,13 @@ def test_remark_is_due_until_one_names_this_very_vote():
     assert due(remark.replace("seat 1", "seat 12"), remark.replace("1”", "1 (2)”")) == [remark]
 
 
-def test_remark_with_long_texts_fits_and_is_recognised():
+@pytest.mark.parametrize("language", LANGUAGES)
+def test_remark_with_long_texts_fits_and_is_recognised(language):
     long = counted("plurality", {"0": 1}, text="Who? " + "é" * 900, choices=["É" * 120])
-    seat = with_new_vote(seats_of(long)[0], "é" * 400 + ": new vote on seat 1")
+    seat = with_new_vote(seats_of(long)[0], NewVote("é" * 400, 1, 1, language).title)
     [(part, remark)] = seat.unnoted
     assert len(remark.encode()) <= MAX_NOTICE_BYTES
-    assert "new vote on seat 1" in remark
+    assert NewVote("é", 1, 1, language).title in remark
     part.corrections.remarks.add(text=remark)
     assert seat.unnoted == []
 
