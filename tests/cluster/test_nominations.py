@@ -643,7 +643,7 @@ def test_a_draft_cannot_take_the_nominations_of_an_election_that_stands(called, 
 
 
 @extended
-def test_a_changed_call_is_mailed_once_and_closing_is_not(called):
+def test_a_changed_call_and_an_early_close_are_each_mailed_once(called):
     assert "has changed" not in text_of(called.mails(ANN)[0])
     for _ in range(2):
         called.show_list()
@@ -651,7 +651,9 @@ def test_a_changed_call_is_mailed_once_and_closing_is_not(called):
         called.deliver()
     close(called)
     called.deliver()
-    _, changed = called.mails(ANN)
+    called.deliver()
+    _, changed, closed = called.mails(ANN)
+    assert "have closed nominations early" in text_of(closed)
     assert "This call has changed" in text_of(changed)
     assert "12:34" in text_of(changed)
 

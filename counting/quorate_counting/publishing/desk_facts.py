@@ -1,9 +1,10 @@
 """What only the officers' store knows about how a vote was run.
 
-These facts are the desk's own word. They are in no record, and no outcome depends on them.
-`conduct.py` puts them into words.
+These facts are the desk's own word. They are in no record, and no count depends on them.
+`conduct.py` puts them into words, and `report.py` lists the declarations among the outcomes.
 """
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
@@ -38,6 +39,29 @@ class Invitations(NamedTuple):
         return self.mailed + self.printed + self.exported + self.neither
 
 
+class Declaration(NamedTuple):
+    """An office that was filled without a vote, or left vacant.
+
+    Attributes:
+        text: its question, on one line.
+        elected: no more names than `seats`. None of them if it is vacant.
+        refused: how many nominees the officers have refused.
+        withdrawn: how many had accepted, and then withdrew.
+        declined: how many never accepted.
+        groups: its district. Empty if the office is for all voters.
+        item: its number on a meeting's agenda.
+    """
+
+    text: str
+    elected: Sequence[str]
+    seats: int = 1
+    refused: int = 0
+    withdrawn: int = 0
+    declined: int = 0
+    groups: Sequence[str] = ()
+    item: str = ""
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class DeskFacts:
     """The desk's facts on one vote. Those on a set cover all its parts.
@@ -46,12 +70,14 @@ class DeskFacts:
         is_from_desk: the document's maker has the officers' store. The voting site has not.
         invitations: None if the store cannot know.
         in_two_districts: the members who could vote in two districts of a set.
+        declarations: the offices that were decided without a vote.
     """
 
     is_from_desk: bool = True
     invitations: Invitations | None = None
     code_count: CodeCount = NO_DESK
     in_two_districts: int = 0
+    declarations: Sequence[Declaration] = ()
 
 
 NO_FACTS = DeskFacts(is_from_desk=False)

@@ -10,13 +10,16 @@ from typing import NamedTuple
 
 from quorate_counting.publishing.conduct import NO_CHANGES, Conduct, MemberChanges, describe_conduct
 from quorate_counting.publishing.corrections import describe_remarks
-from quorate_counting.publishing.desk_facts import NO_FACTS, DeskFacts
+from quorate_counting.publishing.desk_facts import NO_FACTS, Declaration, DeskFacts
 from quorate_counting.publishing.headline import Headline
 from quorate_counting.publishing.other_rounds import RoundNote
 from quorate_counting.publishing.parts import Part, Phrasing, merge_sentences
 from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.publishing.sentences import Translate
+from quorate_counting.publishing.several_offices import FilledOffice, describe_several_offices
 
+NO_PART = -1
+"""The `Outcome.part` of an office that was declared without a vote."""
 _ELLIPSIS = "…"
 
 
@@ -37,7 +40,7 @@ class Outcome(NamedTuple):
     """One entry of the list of outcomes.
 
     Attributes:
-        part: the index of its part.
+        part: the index of its part, or NO_PART.
         question: its index in that part. None for a part without a result.
         district: see `Part`. For a part without a result, its label.
         text: the question. It is empty if the report's title has it already.
@@ -111,7 +114,9 @@ def report(
         if part.publication
     ]
     outcomes = _list_outcomes(parts, figures, phrasing)
-    if len(outcomes) == 1 and not parts[0].label:
+    outcomes += [declared_outcome(declaration, phrasing) for declaration in facts.declarations]
+    several_offices = describe_several_winners(parts, facts.declarations, phrasing)
+    if len(outcomes) == len(parts) == 1 and not parts[0].label:
         title, outcomes[0] = _with_wording_once(title, outcomes[0], gettext)
     return Report(
         title=title,
@@ -119,7 +124,7 @@ def report(
         warnings=_list_warnings(figures, phrasing),
         remarks=_list_remarks(parts, phrasing),
         outcomes=outcomes,
-        next_steps=_list_next_steps(parts, figures, gettext),
+        next_steps=[*map(RoundNote, several_offices), *_list_next_steps(parts, figures, gettext)],
         figures=figures,
         conduct=describe_conduct(parts, facts, phrasing, member_changes),
         labels={"outcomes": gettext("Outcomes"), "figures": gettext("The figures")},
@@ -147,6 +152,44 @@ def _list_outcomes(
             headline = replace(section.headline, notes=notes)
             outcomes.append(Outcome(index, question, part.district, section.text, headline))
     return outcomes
+
+
+def declared_outcome(declaration: Declaration, phrasing: Phrasing) -> Outcome:
+    """Return the outcome of an office that was filled without a vote, or left vacant."""
+    gettext = phrasing.gettext
+    notes = [gettext("Declared without a vote.")]
+    vacant_seats = declaration.seats - len(declaration.elected)
+    if vacant_seats and declaration.seats > 1:
+        notes.append(gettext("Vacant seats: {}.").format(vacant_seats))
+    departed = gettext("Nominees refused: {refused}. Withdrawn: {withdrawn}.")
+    notes.append(departed.format(refused=declaration.refused, withdrawn=declaration.withdrawn))
+    if declaration.declined:
+        notes.append(gettext("Declined to stand: {}.").format(declaration.declined))
+
+    if declaration.elected:
+        names = [phrasing.name(name) for name in declaration.elected]
+        headline = Headline(gettext("Elected unopposed"), "check", names, notes)
+    else:
+        headline = Headline(gettext("Vacant"), "dash", notes=notes)
+    text = f"{declaration.item}. {declaration.text}" if declaration.item else declaration.text
+    return Outcome(NO_PART, None, _district_of(declaration, phrasing), text, headline)
+
+
+def _district_of(declaration: Declaration, phrasing: Phrasing) -> str:
+    return phrasing.name(", ".join(declaration.groups)) if declaration.groups else ""
+
+
+def describe_several_winners(
+    parts: Sequence[Part], declarations: Sequence[Declaration], phrasing: Phrasing
+) -> list[str]:
+    """Return the sentences on people who hold several offices, by a vote or without one."""
+    declared = list[FilledOffice]()
+    for declaration in declarations:
+        place = _district_of(declaration, phrasing)
+        if declaration.item:
+            place = phrasing.gettext("Item {}").format(declaration.item)
+        declared.append(FilledOffice(declaration.text, declaration.elected, place))
+    return describe_several_offices(parts, phrasing, declared)
 
 
 def _with_wording_once(title: str, outcome: Outcome, gettext: Translate) -> tuple[str, Outcome]:

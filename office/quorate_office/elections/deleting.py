@@ -91,7 +91,7 @@ def _delete(
         delete_spent_secrets(client, codes_in(folder))
     call = find_call(folder, vote.name)
     if call and call.source.kind != SourceKind.MEETING:  # the desk's job deletes a meeting's
-        forget_call(folder, call.source)
+        forget_call(folder, call.source, has_result=True)
     return ActionResult(ActionOutcome.DONE)
 
 

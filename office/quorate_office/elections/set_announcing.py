@@ -32,6 +32,7 @@ from quorate_counting.questions import Question, attachments_of
 from quorate_office.election_toml import read_attachment, write_attachments
 from quorate_office.elections import drafting, set_drafts
 from quorate_office.network.lan import require_https
+from quorate_office.nominations.declarations import keep_outcomes
 from quorate_office.results.code_count import begin_count
 from quorate_office.results.tellers import register_paper
 from quorate_office.roll import intents
@@ -50,6 +51,7 @@ from quorate_office.sealed.set_definitions import (
     write_definitions,
 )
 from quorate_office.sealed.setup_folder import SetupFolder
+from quorate_office.terms import settle
 from quorate_proto.signing.electorate import ID_BYTES
 from quorate_proto.signing.encoding import from_json, to_json
 from quorate_proto.signing.roll import SALT_BYTES
@@ -100,6 +102,8 @@ def announce(  # noqa: PLR0913 - the officer's answers
                 return ActionResult(ActionOutcome.DRAFT_CHANGED)
             reviewed.require_no_problem()
             setups.require_ballot(client, setup, written)
+            if len(written.parts) == 1:
+                return _announce_only_part(client, setup, progress)
             key = None
             if written.sealed is not None:
                 require_https((setup.codes_file or setup.file).parent, written.definition.groups)
@@ -111,6 +115,17 @@ def announce(  # noqa: PLR0913 - the officer's answers
             if result.outcome != ActionOutcome.DONE:
                 return result
         return finish(client, setup.file.parent, setup.codes(), written.name, passphrase)
+
+
+def _announce_only_part(client: Client, setup: SetupFolder, progress: Progress) -> ActionResult:
+    """Announce an ordinary election, since the questions of all other parts are declared."""
+    opening = setup.opening()
+    [part] = set_drafts.parts_to_announce(setup, opening.written)
+    part = settle(client, setup.store_folder, part)
+    write_attachments(setup.file.parent, part.attachments)
+    _put_attachments(client, setup.file.parent, part.definition.questions)
+    keep_outcomes(setup.store_folder, opening, drafting.hash_of(part.definition))
+    return drafting.create(client, part, codes=setup.codes(), report=progress)
 
 
 def _put_set(  # noqa: PLR0913, PLR0917 - a draft, and its key
@@ -145,6 +160,7 @@ def _put_set(  # noqa: PLR0913, PLR0917 - a draft, and its key
         if key_file is not None:
             signing_key = key_file.trustee.signing_key
             terms = replace(terms, set_id=key_file.election_id, signing_key=signing_key)
+        keep_outcomes(setup.store_folder, setup.opening(), terms.hash)
         result = client.put_set(written.name, terms)
         if result.outcome != ActionOutcome.DONE:
             drop_unannounced(client, codes)

@@ -17,11 +17,11 @@ from quorate_common.messages import Message, message_of
 from quorate_counting.definition import MAX_TITLE_BYTES, Definition
 from quorate_counting.display import quoted
 from quorate_office.elections.capacity import capacity_warnings
-from quorate_office.elections.drafting import draft_or_empty
+from quorate_office.elections.drafting import draft_or_empty, progress
 from quorate_office.elections.runoff import sealed_terms
 from quorate_office.letters.wording import Wording
 from quorate_office.nominations.checks import draft_warnings
-from quorate_office.nominations.records import Source, SourceKind
+from quorate_office.nominations.declarations import without_declarations
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
@@ -32,7 +32,7 @@ from quorate_office.sealed import setups
 from quorate_office.sealed.set_definitions import read_definitions, stored_plain_parts
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.sealed.signers import receipt_key_warnings
-from quorate_office.terms import require_openable
+from quorate_office.terms import require_openable, settle
 from quorate_office.votes.lookup import read_details, read_sealed
 from quorate_office.votes.steps import about_part, require_announced
 from quorate_office.votes.vote import Vote
@@ -104,6 +104,8 @@ def is_set_file(file: Path) -> bool:
 
 def named_parts(written: WrittenElection, language: str) -> list[WrittenElection]:
     """Return a set's parts under the names and titles that they are announced with."""
+    if len(written.parts) == 1:  # the others are declared, so it opens as an ordinary election
+        return list(written.parts)
     common = Wording(language).plain("set.common")
     title = written.definition.title
     parts = list[WrittenElection]()
@@ -169,16 +171,13 @@ def review(client: Client, setup: SetupFolder) -> SetReview:
 
     voters = Directory(client, setup.codes()).count_signed(unsigned_too=True)
     parts = parts_to_announce(setup, written)
-    for name in (written.name, *(part.name for part in parts)):
-        if setups.is_taken(client, name) or draft_or_empty(client, name).name:
-            raise _name_taken(name)
+    _require_free_names(client, setup, written, parts)
 
     is_sealed = written.sealed is not None
     folder = (setup.codes_file or setup.file).parent
     warnings = [*written.warnings, *_group_warnings(written, voters)]
     warnings += capacity_warnings(client, folder, written.definition, is_sealed=is_sealed)
-    source = Source(SourceKind.FILE, setup.file.name)
-    warnings += draft_warnings(client, folder, source, written.definition.questions)
+    warnings += draft_warnings(client, folder, setup.source, written)
     facts = client.read_cluster_facts() if is_sealed else None
     reviews = list[PartReview]()
     preview = None
@@ -195,6 +194,18 @@ def review(client: Client, setup: SetupFolder) -> SetReview:
 
     asked_groups = {group for part in parts for group in part.definition.groups}
     return SetReview(written, seen, reviews, weights_in(voters, asked_groups).total(), warnings)
+
+
+def _require_free_names(
+    client: Client, setup: SetupFolder, written: WrittenElection, parts: Sequence[WrittenElection]
+) -> None:
+    if len(parts) == 1:  # an earlier attempt may have drafted or announced it
+        if progress(client, settle(client, setup.store_folder, parts[0])).is_blocked:
+            raise _name_taken(written.name)
+        return
+    for name in (written.name, *(part.name for part in parts)):
+        if setups.is_taken(client, name) or draft_or_empty(client, name).name:
+            raise _name_taken(name)
 
 
 def _review_part(
@@ -277,6 +288,7 @@ def copy_vote(client: Client, folder: Path, vote: Vote) -> WrittenElection:
 
 def join_definitions(title: str, parts: Sequence[Definition]) -> WrittenElection:
     """Return the parts of an announced vote as one unnamed draft, to copy it or to repeat it."""
+    parts = [replace(part, description=without_declarations(part.description)) for part in parts]
     if len(parts) == 1:
         return WrittenElection("", replace(parts[0], title=title))
     questions = [question for part in parts for question in part.questions]

@@ -18,7 +18,7 @@ from quorate_office.mail.queue import Delivery, Kind, MailQueue
 from quorate_office.mail.runs import Runs
 from quorate_office.nominating import mailing
 from quorate_office.nominating.calls import LiveCall, follow_ballot
-from quorate_office.nominating.notices import Notice, address_of, news_by_login
+from quorate_office.nominating.notices import Ending, Notice, address_of, news_by_login
 from quorate_office.nominations.records import Call, read_calls
 from quorate_office.roll.credentials import open_codes
 from quorate_office.roll.directory import Directory
@@ -77,7 +77,7 @@ class NominationJob:
         directory = live.directory
         queue = MailQueue(directory.store)
         members = (directory.head, directory.codes.rows.status)
-        basis = (live.call, live.is_open, live.ballot, portal, members)
+        basis = (live.call, live.is_open, live.ballot, Ending(live).basis, portal, members)
         try:
             sharing.retrying(partial(_queue_news, queue, live, portal))
             # This plan reads the whole member list, so it waits for a change.
@@ -139,6 +139,7 @@ def call_mails(client: Client, mailer: Mailer, portal_url: str, batch: Batch) ->
         return None
     is_news = batch.kind == Kind.NOTICE
     all_news = news_by_login(live) if is_news else {}
+    ending = Ending(live)
 
     def compose(delivery: Delivery) -> Mail | None:
         member = directory.get(delivery.voter)
@@ -147,10 +148,13 @@ def call_mails(client: Client, mailer: Mailer, portal_url: str, batch: Batch) ->
         news = all_news.get(delivery.voter, ())
         if is_news and not mailing.has_news(delivery, news):
             return None
-        if not is_news and not mailing.has_call(delivery, live, member):
-            return None
         notice = Notice(live, mailer.organisation, portal, member)
-        mail = notice.mail(news, is_changed=mailing.tells_of_change(delivery))
+        if is_news or mailing.has_call(delivery, live, member):
+            mail = notice.mail(news, is_changed=mailing.tells_of_change(delivery))
+        elif mailing.has_ending(delivery, live, ending, member):
+            mail = notice.ending_mail(ending.declarations(member))
+        else:
+            return None
         return mail._replace(to=address_of(member))
 
     return Source(compose)

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping
 from types import MappingProxyType
 
 from quorate_counting.publishing.parts import Phrasing
-from quorate_counting.publishing.report import Figures, Outcome, Report
+from quorate_counting.publishing.report import NO_PART, Figures, Outcome, Report
 from quorate_counting.publishing.sections import Section
 from quorate_counting.publishing.sentences import Translate
 from quorate_office.i18n import format_time, translations
@@ -48,7 +48,10 @@ def lay_out(
         )
     passages += [Passage(note.text, (), note.link, note.label) for note in report.next_steps]
 
-    blocks = [block for figures in report.figures for block in _list_figures(figures, gettext)]
+    has_declared = any(outcome.part == NO_PART for outcome in report.outcomes)
+    blocks = list[str]()
+    for figures in report.figures:
+        blocks += _list_figures(figures, gettext, names_question=has_declared)
     if blocks:
         passages.append(Passage(report.labels["figures"], blocks, has_blocks=True))
     conduct = report.conduct
@@ -66,12 +69,12 @@ def _outcome_passage(outcome: Outcome, gettext: Translate) -> Passage:
     return Passage(heading, [notes] if notes else [], lead=outcome.headline.as_text(gettext))
 
 
-def _list_figures(figures: Figures, gettext: Translate) -> list[str]:
+def _list_figures(figures: Figures, gettext: Translate, *, names_question: bool) -> list[str]:
     """Return a block of lines for each question, and one for what holds for all of them."""
     has_several = len(figures.sections) > 1
     blocks = list[list[str]]()
     for index, section in enumerate(figures.sections):
-        heading = [_plain(section.text)] if has_several else []
+        heading = [_plain(section.text)] if has_several or names_question else []
         blocks.append([*heading, *section.totals, *_list_reasons(section)])
         if figures.named_votes:
             votes = figures.named_votes[index]

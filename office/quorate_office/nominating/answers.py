@@ -1,5 +1,6 @@
-"""A nominee's answer, with their statement and photo, and an officer's refusal."""
+"""A nominee's answer, with their statement and photo, and an officer's refusal or confirmation."""
 
+from functools import partial
 from typing import NamedTuple
 from unicodedata import normalize
 
@@ -11,7 +12,8 @@ from quorate_office.election_toml.attachments import Attachment, prepare_photo
 from quorate_office.nominating.ballots import Ballot
 from quorate_office.nominating.calls import LiveCall
 from quorate_office.nominating.proposals import tidy_line
-from quorate_office.nominations.records import Nomination, State
+from quorate_office.nominations.eligibility import CONFIRMATIONS
+from quorate_office.nominations.records import Nomination, State, StepKind
 
 MAX_REASON_CHARS = 200
 MAX_CALL_PHOTO_BYTES = 32 << 20
@@ -75,6 +77,8 @@ def answer(live: LiveCall, nomination_id: str, given: Answer) -> None:
         if new.state != old.state:
             new = new._replace(answered_us=live.now_us, is_on_paper=given.is_on_paper)
         live.records.put(live.call, new)
+        if given.is_on_paper:
+            live.note_step(StepKind.EDITED if new.state == old.state else StepKind(new.state), new)
         if photo and new.photo != old.photo:
             _store_photo(live, new, photo.content)
 
@@ -116,6 +120,14 @@ def take_back_refusal(live: LiveCall, nomination_id: str) -> None:
     _set_reason(live, nomination_id, "")
 
 
+def confirm(live: LiveCall, nomination_id: str) -> None:
+    """Let a nominee stand who may not vote on the question, or has left the member list."""
+    live.require_editable(live.nomination(nomination_id).office, by_officer=True)
+    for nomination in live.judged_nominations():
+        if nomination.id == nomination_id and nomination.doubt:
+            live.change(partial(live.note_step, CONFIRMATIONS[nomination.doubt], nomination))
+
+
 def _set_reason(live: LiveCall, nomination_id: str, reason: str) -> None:
     def update() -> None:
         nomination = live.nomination(nomination_id)
@@ -123,6 +135,7 @@ def _set_reason(live: LiveCall, nomination_id: str, reason: str) -> None:
         if nomination.reason == reason:
             return
         live.records.put(live.call, nomination._replace(reason=reason))
+        live.note_step(StepKind.REFUSED if reason else StepKind.TOOK_BACK_REFUSAL, nomination)
         for proposal in nomination.proposals:
             live.records.put_proposal(nomination, proposal._replace(reason=reason))
 

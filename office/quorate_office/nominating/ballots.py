@@ -18,6 +18,7 @@ from quorate_client import (
 )
 from quorate_client.errors import local_error
 from quorate_client.files.io import read_toml
+from quorate_client.validation import from_microseconds
 from quorate_common.messages import message_of
 from quorate_counting.definition import Definition, DefinitionError
 from quorate_counting.questions import Question, attachments_of
@@ -33,8 +34,8 @@ from quorate_office.elections import drafting
 from quorate_office.elections.set_drafts import join_definitions
 from quorate_office.meetings.agenda import reword_vote
 from quorate_office.meetings.votes import is_unopened
-from quorate_office.nominations.checks import keyed_questions, meeting_questions
-from quorate_office.nominations.records import Source, SourceKind, question_key
+from quorate_office.nominations.offices import districts_of, keyed_questions, meeting_questions
+from quorate_office.nominations.records import Records, Source, SourceKind, question_key
 from quorate_office.roll import named_voters
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.sealed import setups
@@ -72,6 +73,9 @@ class Ballot:
         is_settled: the election is announced, or the meeting has ended.
         is_annulled: the election is annulled, so another draft can take its nominations over.
         is_removed: that was before its first ballot, so the cluster no longer has its questions.
+        identity: the `Vote.identity` of the announced election, or of the meeting.
+        has_other_questions: some questions take no nominations, such as motions.
+        meeting: the meeting, if the questions are those of its votes.
         save: None while a draft cannot be changed.
     """
 
@@ -91,13 +95,22 @@ class Ballot:
     is_settled: bool = False
     is_annulled: bool = False
     is_removed: bool = False
+    identity: bytes = b""
+    has_other_questions: bool = False
+    meeting: Meeting | None = field(default=None, compare=False, repr=False)
     save: Save | None = field(default=None, compare=False, repr=False)
+
+    def groups_of(self, key: str) -> Collection[str]:
+        """Return the groups that may vote on a question."""
+        return self.question_groups.get(key, self.groups)
+
+    def is_voter(self, member: Member, key: str = "") -> bool:
+        """Return whether a member may vote on a question, or without `key` on any."""
+        return member.group in self.groups_of(key) or member.login_id in self.named
 
     def may_nominate(self, member: Member, key: str) -> bool:
         """Return whether a member may nominate for a question: they may vote on it."""
-        groups = self.question_groups.get(key, self.groups)
-        is_voter = member.group in groups or member.login_id in self.named
-        return is_voter and key in self.questions
+        return self.is_voter(member, key) and key in self.questions
 
 
 def read_ballot(directory: Directory, source: Source, election: str = "") -> Ballot | None:
@@ -112,7 +125,8 @@ def read_ballot(directory: Directory, source: Source, election: str = "") -> Bal
         return _read_draft(directory, source.name) or _read_announced(directory, source.name)
     if Documents(directory.store, ELECTION_FILES).get(source.name) is None:
         return _read_announced(directory, election) if election else None
-    setup, written = load_setup(directory.store.folder, source.name)
+    setup, _ = load_setup(directory.store.folder, source.name)
+    written = setup.editable()
     if setup.definition() and election_or_empty(directory.client, written.name).name:
         return _read_announced(directory, written.name)
     if written.is_set and look_up_or_none(directory.client, written.name):
@@ -138,7 +152,8 @@ def _read_announced(
     if vote.is_deleted:
         return None
     written = set_draft or _read_election(client, vote)
-    return replace(_of_draft(written, (), None), is_settled=True, is_annulled=vote.is_annulled)
+    ballot = _of_draft(written, (), None)
+    return replace(ballot, is_settled=True, is_annulled=vote.is_annulled, identity=vote.identity)
 
 
 def _of_removed(client: Client, vote: Vote) -> Ballot | None:
@@ -186,10 +201,8 @@ def _of_draft(written: WrittenElection, voters: Collection[Member], save: Save |
         groups=definition.groups,
         editable=set(questions) if save else (),
         named={member.login_id for member in voters},
-        question_groups={
-            question_key(question_id): groups
-            for question_id, groups in written.question_groups.items()
-        },
+        question_groups=districts_of(written),
+        has_other_questions=len(questions) < len(definition.questions),
         takes_call=save is not None,
         voting_us=definition.opens_us or definition.ends_us,
         starts_us=definition.opens_us,
@@ -210,7 +223,11 @@ def _read_meeting(directory: Directory, name: str) -> Ballot | None:
             has_ballots = has_ballots or (bool(keys) and not vote.deleted)
         elif meeting.state != MeetingState.ENDED:
             editable.update(keys)
-    if meeting.state == MeetingState.ENDED and not has_ballots:
+    if (
+        meeting.state == MeetingState.ENDED
+        and not has_ballots
+        and not _keeps_record(directory, meeting)
+    ):
         return None
     return Ballot(
         election=name,
@@ -223,8 +240,17 @@ def _read_meeting(directory: Directory, name: str) -> Ballot | None:
         is_settled=meeting.state == MeetingState.ENDED,
         voting_us=meeting.terms.starts_us,
         starts_us=meeting.terms.starts_us,
+        identity=meeting.terms.meeting_id,
+        meeting=meeting,
         save=partial(_save_meeting, directory, meeting),
     )
+
+
+def _keeps_record(directory: Directory, meeting: Meeting) -> bool:
+    """Return whether an ended meeting needs its nominations, as the grounds of a declaration."""
+    outcomes = Records(directory.store).outcomes(meeting.name, meeting.terms.meeting_id)
+    age = directory.client.cluster_clock() - from_microseconds(meeting.ended_us)
+    return bool(outcomes) and age < KEPT_AFTER_REMOVAL
 
 
 def _changed(
@@ -272,7 +298,7 @@ def _save_file(
     # The changed questions name by hash the statements that the file may have in full.
     write_attachments(folder, {**written.attachments, **attachments})
     table = read_toml(setup.file, limit=MAX_ELECTION_FILE_BYTES)
-    if setup.written() != written:
+    if setup.editable() != written:
         raise _draft_changed()
     old_questions = written.definition.questions
     tables = cast("list[Table]", table["questions"])

@@ -8,12 +8,14 @@ from functools import partial
 from typing import TypeVar
 
 from quorate_client import LocalError, NotFound
+from quorate_client.acting import acting_officer
 from quorate_client.errors import local_error
 from quorate_client.validation import from_microseconds
 from quorate_counting.questions import Question
 from quorate_office.elections.drafting import draft_or_empty
 from quorate_office.nominating.ballots import Ballot, read_ballot
-from quorate_office.nominations.checks import locate_offices
+from quorate_office.nominations.eligibility import with_doubts
+from quorate_office.nominations.offices import locate_offices
 from quorate_office.nominations.records import (
     Call,
     Nomination,
@@ -21,15 +23,19 @@ from quorate_office.nominations.records import (
     Records,
     Source,
     SourceKind,
+    Step,
+    StepKind,
     forget_call,
 )
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.store.locks import retrying
+from quorate_office.votes.lookup import look_up_or_none
 
 T = TypeVar("T")
 MAX_CALLS = 100
 MAX_SECONDERS = 100
 _SECRET_BYTES = 32
+_MINUTE_US = 60_000_000
 
 
 class LiveCall:
@@ -43,6 +49,7 @@ class LiveCall:
         self.now_us = _microseconds(directory.client.cluster_clock())
         self.keys = locate_offices(call, ballot.questions)
         """The key of each office's question, by the office's index. A removed one has none."""
+        self.declared = self.records.declared(call)
 
     @classmethod
     def read(cls, directory: Directory, source: Source) -> "LiveCall":
@@ -58,7 +65,8 @@ class LiveCall:
         """The offices whose question can still get candidates, in the order of the ballot."""
         office_of = {key: office for office, key in self.keys.items()}
         editable = [key for key in self.ballot.questions if key in self.ballot.editable]
-        return [office_of[key] for key in editable if key in office_of]
+        offices = [office_of[key] for key in editable if key in office_of]
+        return [office for office in offices if office not in self.declared]
 
     @property
     def is_open(self) -> bool:
@@ -74,6 +82,12 @@ class LiveCall:
         question = self.question(office)
         text = self.call.offices[office].text if question is None else question.text
         return " ".join(text.split())
+
+    def district(self, office: int) -> Collection[str]:
+        """Return an office's groups, unless it is for all voters."""
+        if office not in self.keys and office in self.declared:
+            return self.declared[office].declaration.groups
+        return self.ballot.question_groups.get(self.keys.get(office, ""), ())
 
     def offices_of(self, member: Member) -> list[int]:
         """Return the editable offices for which a member may nominate."""
@@ -91,6 +105,21 @@ class LiveCall:
         """Return the nominations as they are stored now."""
         return self.records.nominations(self.call)
 
+    def judged_nominations(self) -> list[Nomination]:
+        """Like `nominations`, with their doubts for as long as those matter."""
+        voting_groups = dict[int, Collection[str]]()
+        if self.ballot.editable and not self.ballot.is_settled:
+            voting_groups = dict.fromkeys(self.declared, ())
+        for office in self.editable_offices:
+            voting_groups[office] = self.ballot.groups_of(self.keys[office])
+
+        def group_of(login: str) -> str | None:
+            member = self.directory.get(login)
+            return None if member is None else member.group
+
+        steps = self.records.steps(self.call)
+        return with_doubts(self.nominations(), steps, voting_groups, group_of)
+
     def nomination(self, nomination_id: str) -> Nomination:
         """Return one nomination as it is stored now. Raises NotFound."""
         for nomination in self.nominations():
@@ -101,12 +130,32 @@ class LiveCall:
     def require_editable(self, office: int, *, by_officer: bool) -> Question:
         """Return an office's question, unless it is too late to change its nominations."""
         question = self.question(office)
+        if by_officer and office in self.records.declared(self.call):
+            problem = "this office is declared without a vote; take the declaration back first"
+            raise local_error(problem, code="nominations-declared")
         if question is None or office not in self.editable_offices:
             problem = "this question was removed or put to the vote, so its nominations are over"
             raise local_error(problem, code="nominations-over")
         if not by_officer and not self.is_open:
             raise local_error("the deadline has passed", code="nominations-closed")
         return question
+
+    def officer(self) -> str:
+        """Return the name of the officer who acts."""
+        return acting_officer() or self.directory.client.officer_name()
+
+    def note_step(self, kind: StepKind, nomination: Nomination | None = None) -> None:
+        """Add what the officer does to the record. Call it within the `change` that does it."""
+        earlier = self.records.steps(self.call)
+        at_us = max(self.now_us, earlier[-1].at_us + 1) if earlier else self.now_us
+        step = Step(kind, at_us, self.officer(), self.call.deadline_us)
+        if nomination is not None:
+            step = step._replace(
+                at_us=max(at_us, nomination.changed_us),
+                nomination=nomination.id,
+                login=nomination.login,
+            )
+        self.records.put_step(self.call, step)
 
     def change(self, work: Callable[[], T]) -> T:
         """Do some work in one transaction, and again if another desk was faster."""
@@ -122,8 +171,14 @@ class LiveCall:
 
         def update() -> None:
             stored = self.records.call(self.call.source)
-            if stored is not None and change(stored) != stored:
-                self.records.put_call(change(stored))
+            if stored is None or change(stored) == stored:
+                return
+            changed = change(stored)
+            self.records.put_call(changed)
+            if changed.deadline_us <= self.now_us < stored.deadline_us:
+                self.note_step(StepKind.CLOSED)
+            elif changed.deadline_us != stored.deadline_us:
+                self.note_step(StepKind.MOVED_DEADLINE)
 
         self.change(update)
 
@@ -212,15 +267,22 @@ def change_call(
     def change(call: Call) -> Call:
         called = locate_offices(call, live.ballot.questions).values()
         added = _offices(live.ballot, [key for key in added_keys if key not in called])
+        deadline_us = _microseconds(deadline)
+        if deadline_us // _MINUTE_US == call.deadline_us // _MINUTE_US:  # a form has no seconds
+            deadline_us = call.deadline_us
+        changes_terms = deadline_us != call.deadline_us or seconders != call.seconders
+        if changes_terms and live.records.declared(call):
+            problem = "some offices are declared without a vote; take the declarations back first"
+            raise local_error(problem, code="nominations-some-declared")
         return call._replace(
-            deadline_us=_microseconds(deadline), seconders=seconders, offices=call.offices + added
+            deadline_us=deadline_us, seconders=seconders, offices=call.offices + added
         )
 
     live.change_call(change)
 
 
 def close_call(live: LiveCall) -> None:
-    """Move the deadline to now, unless it has passed."""
+    """Move the deadline to now, unless it has passed. A running desk then tells the members."""
     live.change_call(lambda call: call._replace(deadline_us=min(call.deadline_us, live.now_us)))
 
 
@@ -294,7 +356,8 @@ def follow_ballot(directory: Directory, call: Call) -> LiveCall | None:
     except LocalError:  # somebody is editing its file, and its page says so
         return None
     if ballot is None:
-        forget_call(directory.store.folder, call.source)
+        vote = look_up_or_none(directory.client, call.election, meetings=True)
+        forget_call(directory.store.folder, call.source, has_result=vote is not None)
         return None
     live = LiveCall(directory, call, ballot)
     if ballot.election != call.election:  # a secret ballot's name is its title

@@ -190,7 +190,7 @@ def put_on_ballot(live: LiveCall, yes_or_no: int | None = None) -> None:
     attachments = dict[str, bytes]()
     placed = list[Nomination]()
     with live.records.store.reading():  # so that each photo is the one that its nomination names
-        nominations = live.nominations()
+        nominations = live.judged_nominations()
         for office in live.editable_offices:
             slate = plan_slate(live, office, nominations)
             as_yes_or_no = office == yes_or_no and slate.is_uncontested

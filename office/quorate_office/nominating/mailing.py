@@ -1,9 +1,9 @@
 """Plans a call's mail in the mail queue, which then sends it like any other.
 
-A call has two batches. Its INVITATION goes to each member who may nominate. Its NOTICE has one
-delivery for each member with news. A delivery's `code_hash` lists the ids of the facts that it
-tells, and it is sent again when there is a new one. So mail follows from the store, and a crash
-loses none.
+A call has two batches. Its INVITATION goes to each member who may nominate, and later tells them
+of its `Ending`. Its NOTICE has one delivery for each member with news. A delivery's `code_hash`
+lists the ids of the facts that it tells, and it is sent again when there is a new one. So mail
+follows from the store, and a crash loses none.
 """
 
 import time
@@ -16,7 +16,7 @@ from quorate_office.mail.planning import first_state
 from quorate_office.mail.queue import Delivery, Kind, MailQueue, State, new_token
 from quorate_office.mail.runs import Runs
 from quorate_office.nominating.calls import LiveCall
-from quorate_office.nominating.notices import News, address_of
+from quorate_office.nominating.notices import Ending, News, address_of
 from quorate_office.nominations.records import Call, short_digest
 from quorate_office.roll.directory import Member
 
@@ -24,6 +24,7 @@ _PUBLIC_LINK = "public"
 """It counts as news, so that a link that worked only on the officer's computer is replaced."""
 _CHANGED = "changed"
 """It marks the invitation of a member who was sent an earlier version of the call."""
+_CLOSED = "closed"
 _UNSENT = frozenset({State.WAITING, State.DEFERRED})
 
 
@@ -61,15 +62,43 @@ def read_report(live: LiveCall) -> MailReport:
 
 
 def plan_invitations(live: LiveCall, portal: str, stored: Mapping[str, Delivery]) -> list[Delivery]:
-    """Return the deliveries of the call itself. Once it is closed, no more of them go out."""
+    """Return the deliveries of the call itself, or once it is closed those of its ending."""
     planned = {
         login: old._replace(state=State.OUTDATED) if old.state in _UNSENT else old
         for login, old in stored.items()
     }
-    for member in live.entitled() if live.is_open else ():
+    if live.is_open:
+        for member in live.entitled():
+            old = stored.get(member.login_id)
+            facts = _call_facts(live, member, old)
+            planned[member.login_id] = _delivery(member, portal, old, facts)
+        return list(planned.values())
+
+    ending = Ending(live)
+    readers = ending.readers()
+    if ending.is_early:
+        members = live.directory.search().members
+        readers += [member for member in members if member.login_id in stored]
+    for member in readers:
         old = stored.get(member.login_id)
-        planned[member.login_id] = _delivery(member, portal, old, _call_facts(live, member, old))
+        planned[member.login_id] = _delivery(
+            member, portal, old, _ending_facts(live, ending, member)
+        )
     return list(planned.values())
+
+
+def _ending_facts(live: LiveCall, ending: Ending, member: Member) -> set[str]:
+    """Return the ids of what a member must hear once nominations are over."""
+    facts = {short_digest(declaration) for declaration in ending.declarations(member)}
+    if ending.is_early:
+        facts.add(short_digest(_CLOSED, live.call.deadline_us))
+    return facts
+
+
+def has_ending(delivery: Delivery, live: LiveCall, ending: Ending, member: Member) -> bool:
+    """Return whether a call is over, and a delivery was planned for what its member must hear."""
+    facts = _ending_facts(live, ending, member)
+    return not live.is_open and bool(facts) and facts <= set(delivery.code_hash.split())
 
 
 def _call_facts(live: LiveCall, member: Member, old: Delivery | None) -> set[str]:

@@ -1,7 +1,8 @@
-"""What members are told by mail or letter: the call, and news of their nominations.
+"""What members are told by mail or letter: the call, its end, and news of their nominations.
 
 A member has at most one piece of news for each office that they are named for, and one for each
-refusal. Another member can cause more mail only by taking a name back, which the portal limits.
+refusal. An officer's entry in their name renews it. Another member can cause more mail only by
+taking a name back, which the portal limits.
 """
 
 from collections import defaultdict
@@ -11,23 +12,40 @@ from typing import NamedTuple
 
 from quorate_client.validation import from_microseconds
 from quorate_common import sample_members
+from quorate_counting.publishing.desk_facts import Declaration
 from quorate_office.i18n import Edge, translations
 from quorate_office.letters.wording import Wording
 from quorate_office.mail.message import Mail, one_line
 from quorate_office.nominating.calls import LiveCall
 from quorate_office.nominating.links import NOMINEE_FIELD, link_of
-from quorate_office.nominations.records import Nomination, Proposal, short_digest
+from quorate_office.nominations.declarations import describe, heading
+from quorate_office.nominations.records import (
+    DeclaredOutcome,
+    Nomination,
+    Proposal,
+    Step,
+    StepKind,
+    short_digest,
+)
 from quorate_office.organisation.settings import Organisation
 from quorate_office.relay.turn_mail import compose_note
 from quorate_office.roll.directory import Member
 from quorate_office.roll.languages import language_of
 
+_IN_THEIR_NAME = frozenset(
+    {StepKind.ACCEPTED, StepKind.DECLINED, StepKind.WITHDRAWN, StepKind.EDITED}
+)
+
 
 class News(NamedTuple):
-    """A member's own nomination, or with `proposal` the refusal of a name that they wrote."""
+    """A member's own nomination, or with `proposal` the refusal of a name that they wrote.
+
+    `entry` is the latest answer or statement that an officer has entered for the nominee.
+    """
 
     nomination: Nomination
     proposal: Proposal | None = None
+    entry: Step | None = None
 
     @property
     def reason(self) -> str:
@@ -37,17 +55,65 @@ class News(NamedTuple):
     @property
     def id(self) -> str:
         """A text that changes when the member must be told again."""
-        return short_digest(self.nomination.id, self.reason)
+        if self.entry is None:
+            return short_digest(self.nomination.id, self.reason)
+        return short_digest(self.nomination.id, self.reason, self.entry.at_us)
+
+
+class Ending:
+    """What members must hear once nominations are over: an early close, and declarations."""
+
+    def __init__(self, live: LiveCall) -> None:
+        self._live = live
+        ballot = live.ballot
+        moves = [step for step in live.records.steps(live.call) if not step.nomination]
+        self.is_early = bool(moves) and moves[-1].kind == StepKind.CLOSED
+        self._mailed = [office.declaration for office in live.declared.values() if office.is_mailed]
+        self._outcomes = list[DeclaredOutcome]()
+        if ballot.is_annulled:
+            self._mailed = []
+        elif ballot.is_settled:
+            outcomes = live.records.outcomes(ballot.election, ballot.identity)
+            self._outcomes = [outcome for outcome in outcomes if outcome.untold_groups]
+
+    @property
+    def basis(self) -> object:
+        """A value that changes with what any member must hear."""
+        return self.is_early, self._mailed, self._outcomes
+
+    def readers(self) -> list[Member]:
+        """Return the members who have `declarations`, by name."""
+        if not self._mailed and not self._outcomes:
+            return []
+        members = self._live.directory.search().members
+        return [member for member in members if member.number and self.declarations(member)]
+
+    def declarations(self, member: Member) -> list[Declaration]:
+        """Return the declarations that concern a member, and that no ballot tells them."""
+        if self._live.ballot.is_settled:
+            untold = [
+                outcome for outcome in self._outcomes if member.group in outcome.untold_groups
+            ]
+            return [outcome.declaration for outcome in untold]
+        if not self._live.ballot.is_voter(member):
+            return []
+        return [
+            declaration
+            for declaration in self._mailed
+            if member.group in declaration.groups or not declaration.groups
+        ]
 
 
 def news_by_login(live: LiveCall) -> dict[str, list[News]]:
     """Return each member's news about the offices that the ballot still has."""
     news = defaultdict[str, list[News]](list)
+    steps = live.records.steps(live.call)
+    entries = {step.nomination: step for step in steps if step.kind in _IN_THEIR_NAME}
     for nomination in live.nominations():
         if nomination.office not in live.keys:
             continue
         if nomination.login:
-            news[nomination.login].append(News(nomination))
+            news[nomination.login].append(News(nomination, entry=entries.get(nomination.id)))
         refused = {
             proposal.login: proposal
             for proposal in nomination.proposals
@@ -98,6 +164,14 @@ class Notice:
             paragraphs.append(text % {"count": live.call.seconders})
         return paragraphs
 
+    def declarations(self, declarations: Sequence[Declaration]) -> list[str]:
+        """Return the paragraphs for offices that were declared without a vote."""
+        if not declarations:
+            return []
+        lines = [one_line(describe(declaration, self.gettext)) for declaration in declarations]
+        closed = self.gettext("Nominations closed on %(when)s.") % {"when": self._deadline}
+        return [closed, heading(self.gettext), "\n".join(f"• {line}" for line in lines)]
+
     def news(self, news: Sequence[News]) -> list[str]:
         """Return the paragraphs for a member's news."""
         paragraphs = list[str]()
@@ -123,10 +197,11 @@ class Notice:
             return [text % {**values, "name": news.proposal.written}, reason]
 
         named = gettext("You are nominated for “%(question)s”.") % values
+        entered = self._describe_entry(news)
         if nomination.is_out:
-            return [named, gettext("You are not standing.")]
+            return [named, *entered, gettext("You are not standing.")]
         if nomination.state == "accepted":
-            sentences = [named, gettext("You have accepted.")]
+            sentences = [named, *(entered or [gettext("You have accepted.")])]
             advice = gettext("You can change your answer and your statement until %(when)s.")
             return [*sentences, advice % values] if self._live.is_open else sentences
         if self._live.is_open:
@@ -140,16 +215,53 @@ class Notice:
             gettext("The deadline has passed. Give your answer to the election officers."),
         ]
 
-    def notes(self) -> list[str]:
+    def _describe_entry(self, news: News) -> list[str]:
+        """Return what an officer has entered in the nominee's name, unless they have changed it."""
+        entry = news.entry
+        if entry is None or entry.at_us < news.nomination.changed_us:
+            return []
+        gettext = self.gettext
+        sentences = {
+            StepKind.ACCEPTED: gettext("The election officers have entered that you accept."),
+            StepKind.DECLINED: gettext("The election officers have entered that you decline."),
+            StepKind.WITHDRAWN: gettext("The election officers have entered that you withdraw."),
+            StepKind.EDITED: gettext("The election officers have changed your statement or photo."),
+        }
+        return [sentences[entry.kind], gettext("If that is not your wish, tell them at once.")]
+
+    def notes(self, *, has_link: bool = True) -> list[str]:
         """Return the small print."""
-        notes = [
-            self.gettext("This link is only for you. Do not pass it on. It cannot be used to vote.")
-        ]
+        notes = list[str]()
+        if has_link:
+            text = self.gettext(
+                "This link is only for you. Do not pass it on. It cannot be used to vote."
+            )
+            notes.append(text)
         if self._sender.contact:
             notes.append(
                 self.gettext("Contact: %(contact)s") % {"contact": one_line(self._sender.contact)}
             )
         return notes
+
+    def ending_mail(self, declarations: Sequence[Declaration]) -> Mail:
+        """Return the mail with some declarations, or else the one on an early close."""
+        gettext = self.gettext
+        subject = gettext("Result of the nominations: %(title)s")
+        paragraphs = self.declarations(declarations)
+        if not declarations:
+            subject = gettext("Nominations are closed: %(title)s")
+            text = gettext(
+                "The election officers have closed nominations early, on %(when)s. "
+                "Nominations that were made still count."
+            )
+            paragraphs = [text % {"when": self._deadline}]
+        return compose_note(
+            self._sender,
+            subject % {"title": self.title},
+            self.title,
+            [one_line(self.greeting), *paragraphs],
+            notes=self.notes(has_link=False),
+        )
 
     def mail(self, news: Sequence[News] = (), *, is_changed: bool = False) -> Mail:
         """Return the mail with some news, or else the one that calls for nominations."""

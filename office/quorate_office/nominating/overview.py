@@ -1,19 +1,23 @@
 """The officer's list of a call: who is nominated, by whom, and what is missing."""
 
-from collections.abc import Mapping, Sequence
+from collections import defaultdict
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
 from quorate_client import NotFound
+from quorate_common.messages import Message
 from quorate_counting.questions import Question
 from quorate_office.mail.queue import FAILED, PENDING, Delivery, State
+from quorate_office.nominating import declaring
 from quorate_office.nominating.ballots import Ballot
 from quorate_office.nominating.calls import LiveCall
 from quorate_office.nominating.filling import plan_slate
 from quorate_office.nominating.mailing import MailReport, read_report
-from quorate_office.nominating.notices import address_of, news_by_login
+from quorate_office.nominating.notices import Ending, address_of, news_by_login
 from quorate_office.nominating.proposals import suggest_members
-from quorate_office.nominations.records import Call, Nomination
+from quorate_office.nominating.several_questions import find_in_several
+from quorate_office.nominations.records import Call, Declared, Nomination, Step
 from quorate_office.roll.directory import Member
 
 MAX_SUGGESTED_NAMES = 100
@@ -28,6 +32,7 @@ class Entry(NamedTuple):
         suggestions: the members whom an unmatched name may mean.
         needs_letter: whether mail does not reach the nominee.
         is_listed: whether the ballot has the nominee's name now.
+        steps: what officers have done to the nomination.
     """
 
     nomination: Nomination
@@ -35,6 +40,7 @@ class Entry(NamedTuple):
     suggestions: Sequence[Member]
     needs_letter: bool
     is_listed: bool
+    steps: Sequence[Step]
 
 
 @dataclass(frozen=True)
@@ -42,15 +48,20 @@ class OfficeOverview:
     """One office.
 
     Attributes:
+        district: its groups, unless it is for all voters.
         question: None if it was removed.
         former_text: the wording that members were asked about, if it is no longer the question's.
         candidates: the names that the ballot has after "Put on the ballot", while it is editable.
         is_behind: whether "Put on the ballot" would change the question.
+        obstacle: why it cannot be declared without a vote, if it is editable.
+        seen: the `declaring.digest_slate` of its candidates.
+        is_outdated: its question or its nominees have changed since it was `declared`.
     """
 
     index: int
     text: str
     key: str
+    district: Collection[str]
     question: Question | None
     former_text: str
     is_editable: bool
@@ -58,6 +69,11 @@ class OfficeOverview:
     candidates: Sequence[str]
     is_uncontested: bool
     is_behind: bool
+    obstacle: Message | None
+    seen: str
+    declared: Declared | None
+    can_take_back: bool
+    is_outdated: bool
 
 
 class MailCounts(NamedTuple):
@@ -72,7 +88,13 @@ class MailCounts(NamedTuple):
 
 @dataclass(frozen=True)
 class Overview:
-    """A call with its nominations. `uncalled` has the further questions that could join it."""
+    """A call with its nominations.
+
+    Attributes:
+        uncalled: the further questions that could join it.
+        deadline_steps: each time that an officer has moved the deadline.
+        in_several: each person who stands in several questions, with the texts of those.
+    """
 
     call: Call
     ballot: Ballot
@@ -81,6 +103,14 @@ class Overview:
     uncalled: Mapping[str, Question]
     mail: MailCounts
     entitled: int
+    deadline_steps: Sequence[Step]
+    in_several: Mapping[str, Sequence[str]]
+    is_nothing_contested: bool
+
+    @property
+    def declared(self) -> list[Declared]:
+        """The declarations, in the order of the offices."""
+        return [office.declared for office in self.offices if office.declared]
 
     def find(self, nomination_id: str) -> tuple[OfficeOverview, Entry]:
         """Return a nomination's line, with its office. Raises NotFound."""
@@ -93,7 +123,10 @@ class Overview:
 
 def read_overview(live: LiveCall, *, has_mail: bool) -> Overview:
     """Return the overview. Without `has_mail`, every member needs a letter."""
-    nominations = live.nominations()
+    nominations = live.judged_nominations()
+    steps_of = defaultdict[str, list[Step]](list)
+    for step in live.records.steps(live.call):
+        steps_of[step.nomination].append(step)
     report = read_report(live)
     unmatched = [nomination for nomination in nominations if nomination.state == "unmatched"]
     suggestions = {
@@ -110,12 +143,19 @@ def read_overview(live: LiveCall, *, has_mail: bool) -> Overview:
             member,
             suggestions.get(nomination.id, ()),
             needs_letter=member is not None and _needs_letter(member, report, has_mail=has_mail),
-            is_listed=question is not None and listed_name in question.choices,
+            is_listed=question is not None
+            and listed_name in question.choices
+            and nomination.office not in live.declared,
+            steps=steps_of[nomination.id],
         )
         entries.append(entry)
 
     positions = {key: position for position, key in enumerate(live.ballot.questions)}
-    offices = [_office(live, index, entries) for index in range(len(live.call.offices))]
+    outdated = declaring.outdated_offices(live, nominations)
+    offices = [
+        _office(live, index, entries, is_outdated=index in outdated)
+        for index in range(len(live.call.offices))
+    ]
     offices.sort(key=lambda office: positions.get(office.key, len(positions)))
     entitled = live.entitled()
     return Overview(
@@ -130,13 +170,20 @@ def read_overview(live: LiveCall, *, has_mail: bool) -> Overview:
         },
         mail=_count_mail(live, entitled, report, has_mail=has_mail),
         entitled=len(entitled),
+        deadline_steps=steps_of[""],
+        in_several=find_in_several(live, nominations),
+        is_nothing_contested=declaring.is_nothing_contested(live),
     )
 
 
-def _office(live: LiveCall, index: int, entries: Sequence[Entry]) -> OfficeOverview:
+def _office(
+    live: LiveCall, index: int, entries: Sequence[Entry], *, is_outdated: bool
+) -> OfficeOverview:
     own = [entry for entry in entries if entry.nomination.office == index]
     own.sort(key=lambda entry: entry.nomination.is_out)
     nominations = [entry.nomination for entry in own]
+    key = live.keys.get(index, "")
+    declared = live.declared.get(index)
     question = live.question(index)
     called_text = live.call.offices[index].text
     slate = plan_slate(live, index, nominations) if index in live.editable_offices else None
@@ -146,7 +193,8 @@ def _office(live: LiveCall, index: int, entries: Sequence[Entry]) -> OfficeOverv
     return OfficeOverview(
         index=index,
         text=live.text(index),
-        key=live.keys.get(index, ""),
+        key=key,
+        district=live.district(index),
         question=question,
         former_text=called_text if question and question.text != called_text else "",
         is_editable=slate is not None,
@@ -154,6 +202,11 @@ def _office(live: LiveCall, index: int, entries: Sequence[Entry]) -> OfficeOverv
         candidates=slate.names if slate else (),
         is_uncontested=slate is not None and slate.is_uncontested,
         is_behind=is_behind,
+        obstacle=declaring.obstacle(live, slate, nominations) if slate else None,
+        seen=declaring.digest_slate(slate.names) if slate else "",
+        declared=declared,
+        can_take_back=declaring.can_take_back(live, index),
+        is_outdated=is_outdated,
     )
 
 
@@ -172,7 +225,7 @@ def _count_mail(
     live: LiveCall, entitled: Sequence[Member], report: MailReport, *, has_mail: bool
 ) -> MailCounts:
     waiting = sum(delivery.state in PENDING for delivery in report.news.values())
-    for member in entitled if live.is_open else ():
+    for member in entitled if live.is_open else Ending(live).readers():
         delivery = report.invitations.get(member.login_id)
         is_pending = delivery is None or delivery.state in PENDING
         if is_pending and not _needs_letter(member, report, has_mail=has_mail):
@@ -185,15 +238,16 @@ def _count_mail(
 
 
 def letter_readers(live: LiveCall, *, has_mail: bool) -> list[Member]:
-    """Return the members whom mail does not reach, and who can nominate or have news."""
+    """Return the members whom mail does not reach, and who have something to read."""
     return _letter_readers(live, live.entitled(), read_report(live), has_mail=has_mail)
 
 
 def _letter_readers(
     live: LiveCall, entitled: Sequence[Member], report: MailReport, *, has_mail: bool
 ) -> list[Member]:
-    members = {member.login_id: member for member in entitled} if live.is_open else {}
-    for login in news_by_login(live):
+    readers = entitled if live.is_open else Ending(live).readers()
+    members = {member.login_id: member for member in readers}
+    for login in news_by_login(live) if live.editable_offices else ():
         if member := live.directory.get(login):
             members[login] = member
     return [

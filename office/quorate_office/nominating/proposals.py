@@ -3,13 +3,14 @@
 A whole name that only one member has is matched at once. An officer matches any other.
 """
 
+from collections.abc import Iterable
 from unicodedata import normalize
 
 from quorate_client.errors import local_error
 from quorate_counting.display import visible
 from quorate_office.meetings.walk_ins import look_alikes
 from quorate_office.nominating.calls import LiveCall
-from quorate_office.nominations.records import Nomination, Proposal, short_digest
+from quorate_office.nominations.records import Nomination, Proposal, StepKind, short_digest
 from quorate_office.roll.directory import Directory, Member
 from quorate_proto.signing.confusables import name_key
 from quorate_proto.signing.folding import fold
@@ -56,11 +57,7 @@ def propose(
 
     def insert() -> Nomination:
         nominations = [other for other in live.nominations() if other.office == office]
-        own_names = dict[str, Nomination]()
-        for nomination in nominations:
-            for proposal in nomination.proposals:
-                if proposal.login == member.login_id:
-                    own_names[fold(proposal.written)] = nomination
+        own_names = _named_by(member, nominations)
         if fold(written) in own_names:
             return own_names[fold(written)]
         most = question.seats + SPARE_NAMES
@@ -82,9 +79,21 @@ def propose(
         at_us = max(live.now_us, latest_us + 1)
         proposal = Proposal(member.login_id, written, member.display_name, at_us, is_on_paper)
         live.records.put_proposal(nomination, proposal)
+        if is_on_paper:
+            live.note_step(StepKind.ENTERED, nomination)
         return nomination
 
     return live.change(insert)
+
+
+def _named_by(member: Member, nominations: Iterable[Nomination]) -> dict[str, Nomination]:
+    """Return the nominations that a member has proposed, by the folded name that they wrote."""
+    named = dict[str, Nomination]()
+    for nomination in nominations:
+        for proposal in nomination.proposals:
+            if proposal.login == member.login_id:
+                named[fold(proposal.written)] = nomination
+    return named
 
 
 def take_back(

@@ -1,7 +1,8 @@
 """Calls for nominations as the officers' store has them. `nominating/` has their workflows.
 
 A *call* asks members for candidates for some questions, its *offices*. A *nomination* is one person
-for one office. Each member who names that person makes a *proposal*.
+for one office. Each member who names that person makes a *proposal*. A *step* is what an officer
+has done, for the record. An office without a contest can be *declared*; see `declarations.py`.
 
 Drafts, meetings and erasure import this module, so it imports none of them.
 """
@@ -10,7 +11,7 @@ import json
 from collections import defaultdict
 from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
-from enum import StrEnum
+from enum import StrEnum, auto
 from functools import partial
 from hashlib import sha256
 from itertools import count
@@ -18,6 +19,7 @@ from pathlib import Path
 from typing import Literal, NamedTuple
 
 from quorate_client import LocalError
+from quorate_counting.publishing.desk_facts import Declaration
 from quorate_office.store.database import STORE_FILE, Store
 from quorate_office.store.documents import Documents
 from quorate_office.store.locks import retrying
@@ -29,6 +31,7 @@ from quorate_proto.signing.folding import fold
 MAIL_PREFIX = "nominations:"
 """The mail queue files a call's mail under this and the call's id, as if it were an election."""
 State = Literal["unmatched", "asked", "accepted", "declined", "withdrawn"]
+Doubt = Literal["", "other-group", "left"]
 _ID_DIGITS = 16
 
 
@@ -115,6 +118,8 @@ class Nomination(NamedTuple):
         ballot_digest: the `digest` that was put there.
         is_added: the name was added from here, and not entered by hand.
         proposals: oldest first.
+        doubt: why an officer must confirm that the nominee may stand. It is not stored, and only
+            `eligibility.with_doubts` sets it.
     """
 
     id: str
@@ -132,6 +137,7 @@ class Nomination(NamedTuple):
     ballot_digest: str = ""
     is_added: bool = False
     proposals: tuple[Proposal, ...] = ()
+    doubt: Doubt = ""
 
     @property
     def seconds(self) -> list[Proposal]:
@@ -160,10 +166,12 @@ class Nomination(NamedTuple):
 
     def is_ready(self, call: Call) -> bool:
         """Return whether it belongs on the ballot."""
-        return self.state == "accepted" and not self.reason and not self.missing_seconders(call)
+        if self.reason or self.doubt:
+            return False
+        return self.state == "accepted" and not self.missing_seconders(call)
 
     def is_undecided(self, call: Call) -> bool:
-        """Return whether it lacks a match, an answer or seconders."""
+        """Return whether it lacks a match, an answer, seconders or a confirmation."""
         return not self.is_out and not self.is_ready(call)
 
     def differs_from(self, call: Call, choices: Collection[str]) -> bool:
@@ -171,6 +179,78 @@ class Nomination(NamedTuple):
         if self.is_ready(call):
             return self.ballot_name not in choices or self.ballot_digest != self.digest
         return bool(self.is_added)
+
+
+class StepKind(StrEnum):
+    """What an officer has done. The values are stored."""
+
+    MOVED_DEADLINE = auto()
+    CLOSED = auto()
+    """The deadline was ahead, and was moved to that moment or before."""
+    ENTERED = auto()
+    """A proposal from paper."""
+    ACCEPTED = auto()
+    DECLINED = auto()
+    WITHDRAWN = auto()
+    EDITED = auto()
+    """The nominee's statement or photo."""
+    REFUSED = auto()
+    TOOK_BACK_REFUSAL = auto()
+    CONFIRMED_OTHER_GROUP = auto()
+    CONFIRMED_LEFT = auto()
+
+
+class Step(NamedTuple):
+    """An officer's step on a call, or with `nomination` on one of its nominations.
+
+    Attributes:
+        deadline_us: the deadline until that moment.
+        login: the nominee's login id, so that an erasure finds the step.
+    """
+
+    kind: StepKind
+    at_us: int
+    officer: str
+    deadline_us: int
+    nomination: str = ""
+    login: str = ""
+
+
+class Declared(NamedTuple):
+    """An office's declaration, with who made it and from what.
+
+    Attributes:
+        language: that of its text on the ballot.
+        question_digest: the `declarations.digest_question` of that moment.
+        nominees_digest: likewise the `declarations.digest_nominees`.
+        key: its question's `question_key` at that moment.
+        former_vote: in a meeting, the draft of its vote before the question was taken out.
+        is_mailed: nothing is contested, and an officer has had it mailed to the members.
+    """
+
+    declaration: Declaration
+    office: int
+    at_us: int
+    officer: str
+    language: str
+    question_digest: str
+    nominees_digest: str
+    key: str
+    former_vote: str = ""
+    is_mailed: bool = False
+
+
+class DeclaredOutcome(NamedTuple):
+    """A declaration that belongs to the result of an election or a meeting.
+
+    Attributes:
+        untold_groups: the groups that it concerns, but whose ballots do not state it.
+        key: the `question_key` of its office.
+    """
+
+    declaration: Declaration
+    untold_groups: Sequence[str] = ()
+    key: str = ""
 
 
 def short_digest(*parts: object) -> str:
@@ -181,6 +261,11 @@ def short_digest(*parts: object) -> str:
 def question_key(question_id: str, vote: str = "") -> str:
     """Return what tells a question from the others of its draft, or of its meeting's votes."""
     return f"{vote}/{question_id}"
+
+
+def vote_in(key: str) -> str:
+    """Return the name of the meeting's vote in a `question_key`."""
+    return key.rpartition("/")[0]
 
 
 class Records:
@@ -234,14 +319,14 @@ class Records:
                 proposals[nomination_id].append(Proposal._make(fields))
         nominations = list[Nomination]()
         for _, nomination_id, *fields in rows:
-            own_proposals = tuple(proposals[nomination_id])
-            nominations.append(Nomination._make((nomination_id, *fields, own_proposals)))
+            nomination = Nomination(nomination_id, *fields)
+            nominations.append(nomination._replace(proposals=tuple(proposals[nomination_id])))
         return sorted(nominations, key=lambda nomination: (fold(nomination.name), nomination.id))
 
     def put(self, call: Call, nomination: Nomination) -> None:
         """Store a nomination, without its proposals and its photo."""
         fields = {"call": call.id, **nomination._asdict()}
-        del fields["proposals"]
+        del fields["proposals"], fields["doubt"]
         self._upsert("nominations", fields)
 
     def delete(self, nomination: Nomination) -> None:
@@ -278,6 +363,51 @@ class Records:
         [(size,)] = self.store.query(sql, (call.id,))
         return int(size)
 
+    def steps(self, call: Call) -> list[Step]:
+        """Return the officers' steps, the oldest first."""
+        sql = "SELECT * FROM nomination_steps WHERE call = ? ORDER BY at_us"
+        rows = self.store.query(sql, (call.id,))
+        return [Step(StepKind(kind), *fields) for _, kind, *fields in rows]
+
+    def put_step(self, call: Call, step: Step) -> None:
+        """Store a step."""
+        fields = {"call": call.id, **step._asdict(), "kind": step.kind.value}
+        self._upsert("nomination_steps", fields)
+
+    def declared(self, call: Call) -> dict[int, Declared]:
+        """Return a call's declarations, by office."""
+        sql = "SELECT * FROM nomination_declarations WHERE call = ? ORDER BY office"
+        return {
+            office: Declared(Declaration(*json.loads(declaration)), office, *fields)
+            for _, declaration, office, *fields in self.store.query(sql, (call.id,))
+        }
+
+    def put_declared(self, call: Call, declared: Declared) -> None:
+        """Store a declaration."""
+        declaration = json.dumps(declared.declaration, ensure_ascii=False)
+        fields = {"call": call.id, **declared._asdict(), "declaration": declaration}
+        self._upsert("nomination_declarations", fields)
+
+    def delete_declared(self, call: Call, office: int) -> None:
+        """Delete an office's declaration."""
+        sql = "DELETE FROM nomination_declarations WHERE (call, office) = (?, ?)"
+        self.store.query(sql, (call.id, office))
+
+    def outcomes(self, election: str, identity: bytes) -> list[DeclaredOutcome]:
+        """Return the declarations of the vote that has this name and this `Vote.identity`."""
+        sql = "SELECT outcomes FROM declared_outcomes WHERE (election, identity) = (?, ?)"
+        rows = self.store.query(sql, (election, identity))
+        stored = json.loads(rows[0][0]) if rows else []
+        return [DeclaredOutcome(Declaration(*declaration), *rest) for declaration, *rest in stored]
+
+    def put_outcomes(
+        self, election: str, identity: bytes, outcomes: Sequence[DeclaredOutcome]
+    ) -> None:
+        """Replace the declarations of a vote."""
+        as_json = json.dumps(outcomes, ensure_ascii=False)
+        fields = {"election": election, "identity": identity, "outcomes": as_json}
+        self._upsert("declared_outcomes", fields)
+
     def _upsert(self, table: str, fields: Mapping[str, object]) -> None:
         """Insert or update a row. REPLACE would delete the rows that refer to it."""
         columns = ", ".join(fields)
@@ -305,22 +435,32 @@ def find_call(folder: Path, election: str) -> Call | None:
     return None
 
 
-def forget_call(folder: Path, source: Source, *, keeps_ballot: bool = False) -> None:
+def forget_call(
+    folder: Path, source: Source, *, keeps_ballot: bool = False, has_result: bool = False
+) -> None:
     """Delete the call of a draft or a meeting, with its nominations and the record of its mail.
 
     Unless it `keeps_ballot`, the nominees' files that a secret ballot's draft names go too.
+    So do its declared outcomes, unless it `keeps_ballot` or the vote `has_result`.
     """
     for call in read_calls(folder):
         if call.source == source:
-            retrying(partial(_delete_call, folder, call, keeps_ballot=keeps_ballot))
+            retrying(
+                partial(
+                    _delete_call, folder, call, keeps_ballot=keeps_ballot, has_result=has_result
+                )
+            )
 
 
-def _delete_call(folder: Path, call: Call, *, keeps_ballot: bool) -> None:
+def _delete_call(folder: Path, call: Call, *, keeps_ballot: bool, has_result: bool) -> None:
     with Store(folder) as store:
         if not keeps_ballot:
             _delete_attachments(store, Records(store).nominations(call))
         with store.transaction() as database:
             database.execute("DELETE FROM nomination_calls WHERE id = ?", (call.id,))
+            if not keeps_ballot and not has_result:
+                sql = "DELETE FROM declared_outcomes WHERE election = ?"
+                database.execute(sql, (call.election,))
             for table in ("mail_batches", "mail_problems"):
                 database.execute(f"DELETE FROM {table} WHERE election = ?", (call.mail_name,))
         store.scrub()

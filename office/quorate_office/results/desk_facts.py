@@ -4,10 +4,13 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from quorate_client import Client, LocalError, PermissionDenied
-from quorate_counting.publishing.desk_facts import NO_FACTS, DeskFacts
+from quorate_counting.publishing.desk_facts import NO_FACTS, Declaration, DeskFacts
+from quorate_office.nominations.offices import meeting_questions
+from quorate_office.nominations.records import Records, vote_in
 from quorate_office.results.code_count import count_codes
 from quorate_office.results.invitations import count_in_two_districts, count_invitations
 from quorate_office.store.database import STORE_FILE, Store
+from quorate_office.votes.agenda_numbers import vote_numbers
 from quorate_office.votes.lookup import look_up
 from quorate_office.votes.vote import Vote, VoteKind
 from quorate_proto.v1.election_pb2 import Election, Turnout
@@ -47,7 +50,45 @@ def _read(client: Client, store: Store, vote: Vote) -> DeskFacts:
         invitations=invitations,
         code_count=count_codes(client, store, with_codes, members),
         in_two_districts=count_in_two_districts(client, store, vote),
+        declarations=read_declarations(client, store, vote),
     )
+
+
+def read_declarations(client: Client, store: Store, vote: Vote) -> list[Declaration]:
+    """Return a vote's offices that were declared without a vote. A part has those of its groups."""
+    if vote.meeting:
+        return _declared_in_meeting(client, store, vote)
+    whole = vote.with_siblings
+    outcomes = Records(store).outcomes(whole.name, whole.identity)
+    declarations = [outcome.declaration for outcome in outcomes]
+    if not vote.is_part:
+        return declarations
+    return [
+        declaration
+        for declaration in declarations
+        if not declaration.groups or set(declaration.groups).issuperset(vote.groups)
+    ]
+
+
+def _declared_in_meeting(client: Client, store: Store, vote: Vote) -> list[Declaration]:
+    meeting = client.get_meeting(vote.meeting)
+    outcomes = Records(store).outcomes(meeting.name, meeting.terms.meeting_id)
+    if not outcomes:
+        return []
+    numbers = vote_numbers(meeting)
+    questions = meeting_questions(meeting)
+    declarations = list[Declaration]()
+    for declaration, _, key in outcomes:
+        item = vote_in(key)
+        # An interrupted declaration has left its question on the agenda.
+        is_asked = key in questions and questions[key].text.split() == declaration.text.split()
+        if is_asked:
+            continue
+        if vote.kind == VoteKind.MEETING:
+            declarations.append(declaration._replace(item=numbers.get(item, "")))
+        elif item == vote.name:
+            declarations.append(declaration)
+    return declarations
 
 
 def _entitled(vote: Vote, parts: Sequence[Election]) -> int:

@@ -59,7 +59,7 @@ def _settings_to_keep(setup: SetupFolder, new_table: Table) -> Table:
     old_table = read_toml(setup.file, limit=MAX_ELECTION_FILE_BYTES)
     if new_table.get("sealed") is False:  # a set has a file either way
         return {}
-    old_election = setup.written()
+    old_election = setup.editable()
     keys = set(_ONLY_IN_FILES)
     if any(part.definition.uses_weights for part in old_election.parts or [old_election]):
         keys.discard("small")  # the form asks for it then, or every ballot counts

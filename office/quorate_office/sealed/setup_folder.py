@@ -26,6 +26,8 @@ from quorate_client.files.io import read_file, write_error, write_file, writing
 from quorate_client.files.output import EXCHANGED, check_output
 from quorate_office.election_toml import read_election_file
 from quorate_office.folder.exclusive import exclusively
+from quorate_office.nominations.declarations import Opening, plan_opening, read_declared
+from quorate_office.nominations.records import Source, SourceKind
 from quorate_office.roll.credentials import CodeList, codes_in, open_codes
 from quorate_office.roll.shares.weighting import with_list_unit
 from quorate_office.store.database import Store
@@ -130,8 +132,26 @@ class SetupFolder:
                 raise local_error(busy, code="setup-busy")
             yield
 
+    @property
+    def source(self) -> Source:
+        """What its call for nominations knows it by."""
+        return Source(SourceKind.FILE, self.file.name)
+
+    @property
+    def store_folder(self) -> Path:
+        """The folder of the store that has its members and its nominations."""
+        return (self.codes_file or self.file).parent
+
     def written(self) -> WrittenElection:
-        """Read a sealed election or any set, and settle its terms. Raises LocalError."""
+        """Read a sealed election or any set as it would open. Raises LocalError."""
+        return self.opening().written
+
+    def opening(self) -> Opening:
+        """Like `written`, with the offices that are declared without a vote."""
+        return plan_opening(self.store_folder, self.source, self.editable())
+
+    def editable(self) -> WrittenElection:
+        """Read the file with all its questions, and settle its terms. Raises LocalError."""
         written = read_election_file(self.file)
         if not is_kept_in_file(written):
             raise self._not_sealed()
@@ -149,9 +169,13 @@ class SetupFolder:
         return local_error(problem, code="not-sealed", name=self.file.name)
 
     def file_hash(self) -> str:
-        """Return the hash of the election's file, or "" if it cannot be read."""
+        """Return the hash of the file and its declarations, or "" if it cannot be read."""
         with suppress(LocalError):
-            return sha256(read_file(self.file, limit=MAX_ELECTION_FILE_BYTES)).hexdigest()
+            file_hash = sha256(read_file(self.file, limit=MAX_ELECTION_FILE_BYTES))
+            _, declared = read_declared(self.store_folder, self.source)
+            for office in declared.values():
+                file_hash.update(repr(office.declaration).encode())
+            return file_hash.hexdigest()
         return ""
 
     @property

@@ -36,7 +36,7 @@ from quorate_common.messages import Message
 from quorate_counting.pitfalls import find_pitfalls
 from quorate_office.election_toml import read_election_file, require_unambiguous
 from quorate_office.nominations.checks import require_nominees
-from quorate_office.nominations.records import Source, SourceKind, forget_call
+from quorate_office.nominations.records import forget_call
 from quorate_office.roll import named_voters
 from quorate_office.roll.directory import Member
 from quorate_office.roll.electorates.secret import stored_ids
@@ -126,7 +126,7 @@ def thaw(client: Client, setup: SetupFolder, *, discard: bool = False) -> Action
             result = _unfreeze(client, setup, election_id, discard=discard)
         if discard and result.outcome == ActionOutcome.DONE:
             forget_passphrases(setup.file.parent, setup.file.name)
-            forget_call(setup.file.parent, Source(SourceKind.FILE, setup.file.name))
+            forget_call(setup.file.parent, setup.source)
             setup.delete()
     return result
 
@@ -359,9 +359,7 @@ def _secrecy_warnings(
 def require_ballot(client: Client, setup: SetupFolder, written: WrittenElection) -> None:
     """Refuse a file whose questions are ambiguous, or lack candidates."""
     require_unambiguous(written)
-    folder = (setup.codes_file or setup.file).parent
-    source = Source(SourceKind.FILE, setup.file.name)
-    require_nominees(client, folder, source, written.definition.questions)
+    require_nominees(client, setup.store_folder, setup.source, written)
 
 
 def require_future_end(client: Client, setup: SetupFolder, written: WrittenElection) -> None:

@@ -3,7 +3,7 @@
 import re
 from datetime import UTC, datetime, timedelta
 from functools import partial
-from urllib.parse import urlsplit
+from urllib.parse import parse_qsl, urlsplit
 
 from starlette.testclient import TestClient
 
@@ -109,6 +109,11 @@ class NominatingClub(HostedOffice):
     def fill(self, button="Put on the ballot"):
         self.show_list()
         return self.officer.press(button)
+
+    def close_call(self):
+        query = dict(parse_qsl(urlsplit(self.list_url).query))
+        self.ada.post("/nominations/close", data=query).raise_for_status()
+        return self.show_list()
 
     def edit_draft(self, name, changes):
         self.officer.open(f"/draft/edit?name={name}")

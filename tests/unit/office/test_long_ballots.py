@@ -13,7 +13,7 @@ from quorate_office import terms
 from quorate_office.election_toml import ElectionFileError, parse_draft_table
 from quorate_office.elections import drafting
 from quorate_office.nominating import ballots
-from quorate_office.nominations.checks import keyed_questions
+from quorate_office.nominations.offices import keyed_questions
 from quorate_office.nominations.records import Source, SourceKind
 from quorate_office.sealed import election_files
 from quorate_office.store.database import Store

@@ -6,7 +6,8 @@ from quorate_client import LocalError
 from quorate_counting.questions import AWAITED_CANDIDATES, Question
 from quorate_office.nominating.links import token_of
 from quorate_office.nominating.proposals import tidy_line
-from quorate_office.nominations.checks import keyed_questions, locate_offices, require_candidates
+from quorate_office.nominations.checks import require_candidates
+from quorate_office.nominations.offices import keyed_questions, locate_offices
 from quorate_office.nominations.records import (
     Call,
     Nomination,

@@ -52,6 +52,7 @@ from quorate_client import (
     Client,
     LocalError,
     LoginId,
+    WrittenElection,
 )
 from quorate_counting.definition import Definition
 from quorate_office.election_toml import example as written_example
@@ -60,6 +61,7 @@ from quorate_office.elections import drafting
 from quorate_office.elections.capacity import capacity_warnings
 from quorate_office.elections.drafting import definition_of, draft_or_empty
 from quorate_office.elections.refusals import EndPassedError
+from quorate_office.elections.set_drafts import is_set_file
 from quorate_office.nominations.checks import draft_warnings
 from quorate_office.nominations.records import Source, SourceKind
 from quorate_office.roll import named_voters
@@ -99,7 +101,7 @@ def draft(
         raise typer.BadParameter("give the election's file; --example prints one to start from")
     written = read_draft_file(file)
     with settings.client() as client, _naming_file(file):
-        if written.is_set:
+        if written.is_set and (written.sealed is None or is_set_file(file)):
             set_setup.draft_set(settings, client, file)
             return
         if written.sealed is not None:
@@ -281,7 +283,7 @@ def announce(  # noqa: PLR0913 - one argument per option
             drafting.require_weighting(client, folder, definition)
             warnings += capacity_warnings(client, folder, definition, voters=voters)
             source = Source(SourceKind.DRAFT, name)
-            warnings += draft_warnings(client, folder, source, definition.questions)
+            warnings += draft_warnings(client, folder, source, WrittenElection(name, definition))
             show_preview(settings, definition, warnings, voters)
             require_code_list(client, code_list, definition.codes)
             confirm(f"Announce {name}? It can't be changed afterwards.", yes=yes)
@@ -330,7 +332,7 @@ def _announce_file(
     written = None
     with suppress(LocalError):  # trustees may have accepted its definition, whatever it says now
         written = read_election_file(file)
-    if written is not None and written.is_set:
+    if is_set_file(file):
         set_setup.announce_file(settings, setup, words_from, copies, yes=yes)
         return
     if written is not None and written.sealed is None:

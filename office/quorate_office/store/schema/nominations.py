@@ -62,5 +62,48 @@ PHOTOS = Table(
     key=("nomination",),
     parent="nominations",
 )
+STEPS = Table(
+    "nomination_steps",
+    Holds.PERSONAL,
+    """
+    CREATE TABLE nomination_steps (
+        call TEXT NOT NULL REFERENCES nomination_calls ON DELETE CASCADE,
+        kind TEXT NOT NULL, at_us INTEGER NOT NULL, officer TEXT NOT NULL,
+        deadline_us INTEGER NOT NULL, nomination TEXT NOT NULL, login TEXT NOT NULL,
+        PRIMARY KEY (call, at_us, kind, nomination)
+    );
+    """,
+    person="login",
+    free_text=("officer",),
+    key=("call", "at_us", "kind", "nomination"),
+    parent="nomination_calls",
+)
+DECLARATIONS = Table(
+    "nomination_declarations",
+    Holds.PERSONAL,
+    """
+    CREATE TABLE nomination_declarations (
+        call TEXT NOT NULL REFERENCES nomination_calls ON DELETE CASCADE,
+        declaration TEXT NOT NULL,  -- JSON
+        office INTEGER NOT NULL, at_us INTEGER NOT NULL, officer TEXT NOT NULL,
+        language TEXT NOT NULL, question_digest TEXT NOT NULL, nominees_digest TEXT NOT NULL,
+        key TEXT NOT NULL, former_vote TEXT NOT NULL, is_mailed INTEGER NOT NULL,
+        PRIMARY KEY (call, office)
+    );
+    """,
+    key=("call", "office"),
+    parent="nomination_calls",
+)
+DECLARED_OUTCOMES = Table(
+    "declared_outcomes",
+    Holds.PERSONAL,
+    """
+    CREATE TABLE declared_outcomes (  -- like a result, they outlast the ballots and the call
+        election TEXT PRIMARY KEY, identity BLOB NOT NULL,
+        outcomes TEXT NOT NULL  -- JSON
+    );
+    """,
+    key=("election",),
+)
 
-TABLES = (CALLS, NOMINATIONS, PROPOSALS, PHOTOS)
+TABLES = (CALLS, NOMINATIONS, PROPOSALS, PHOTOS, STEPS, DECLARATIONS, DECLARED_OUTCOMES)

@@ -16,6 +16,7 @@ from quorate_common.sample_members import is_practice
 from quorate_counting.definition import Definition
 from quorate_office.elections import drafting
 from quorate_office.elections.capacity import capacity_warnings
+from quorate_office.nominating.standing import Standing
 from quorate_office.nominations.checks import draft_warnings
 from quorate_office.nominations.records import Source, SourceKind
 from quorate_office.roll import named_voters
@@ -28,6 +29,7 @@ from quorate_proto.v1.office_pb2 import Draft
 from quorate_web.desk.elections import progress
 from quorate_web.desk.elections.stated_rules import StatedRules, stated_rules
 from quorate_web.desk.hosting.before_opening import Card, check_before_opening
+from quorate_web.desk.nominations.standing import standing_of
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.form import Form
 from quorate_web.server.i18n import Text
@@ -59,6 +61,7 @@ class DraftPage(Page):
     limits: Sequence[Text]
     """Warnings about limits that the election will reach."""
     preflight: Card | None
+    nominations: Standing | None
     unsure: bool
     """Whether the form came back without its confirmation box ticked."""
 
@@ -197,8 +200,9 @@ async def _show_draft(ctx: DeskContext, name: str, *, unsure: bool = False) -> R
         lambda client: capacity_warnings(client, ctx.desk.folder, definition, voters=named)
     )
     source = Source(SourceKind.DRAFT, draft.name)
+    written = WrittenElection(draft.name, definition)
     warnings += await ctx.desk.run(
-        lambda client: draft_warnings(client, ctx.desk.folder, source, definition.questions)
+        lambda client: draft_warnings(client, ctx.desk.folder, source, written)
     )
     page_url = f"/draft?{urlencode({'name': draft.name})}"
     page = DraftPage(
@@ -212,6 +216,7 @@ async def _show_draft(ctx: DeskContext, name: str, *, unsure: bool = False) -> R
         rules=stated_rules(ctx, definition, voters),
         limits=[error_text(warning) for warning in warnings],
         preflight=await check_before_opening(ctx, definition.groups, page_url),
+        nominations=await standing_of(ctx, source),
         unsure=unsure,
     )
     return ctx.render_page(page, 422 if unsure else 200)

@@ -23,6 +23,8 @@ from quorate_counting.publishing.question_wording import wording
 from quorate_office.checks.continuous.troubles import Kind, Trouble
 from quorate_office.elections import practice
 from quorate_office.mail.untold import Untold
+from quorate_office.nominating.standing import Standing
+from quorate_office.nominations.records import Source, SourceKind
 from quorate_office.organisation.settings import Organisation
 from quorate_office.results.decisions import new_year_offset_s
 from quorate_office.votes.draft_files import unannounced_files
@@ -37,6 +39,7 @@ from quorate_web.desk.elections.set_summary import was_interrupted
 from quorate_web.desk.elections.status import ElectionStatus, find_status
 from quorate_web.desk.hosting.chores import Chores, read_chores
 from quorate_web.desk.mail.mail_state import untold_removals
+from quorate_web.desk.nominations.standing import read_standings
 from quorate_web.desk.paging import PAGE_SIZE
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, offline_page
@@ -83,6 +86,7 @@ class HomePage(Page):
     """The different outcomes of each of those that is published, by its name."""
     drafts: Sequence[Draft]
     setups: Sequence[Setup]
+    nominations: Mapping[Source, Standing]
     interrupted: Sequence[Vote]
     """The sets that lack some of their parts."""
     being_opened: Sequence[str]
@@ -168,6 +172,8 @@ async def _home_page(
         troubles = _without(troubles, {Kind.NO_BACKUP})
     settings_error = _settings_error(ctx)
     decisions = await _decisions(ctx, announced)
+    sources = [Source(SourceKind.DRAFT, draft.name) for draft in drafts]
+    sources += [Source(SourceKind.FILE, file) for file in files]
     return HomePage(
         detailed=[status for status in statuses if status is not None],
         others=elections[MAX_DETAILED:],
@@ -179,6 +185,7 @@ async def _home_page(
             for file, written in files.items()
             if written.name not in interrupted_names
         ],
+        nominations=await read_standings(ctx, sources),
         interrupted=interrupted,
         being_opened=[name for name in interrupted_names if is_running(ctx, name)],
         meetings=await _current_meetings(ctx),

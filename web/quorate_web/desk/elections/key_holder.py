@@ -30,6 +30,7 @@ from quorate_common.messages import message_of
 from quorate_counting.definition import Definition
 from quorate_office.elections import set_announcing
 from quorate_office.elections.capacity import setup_warnings
+from quorate_office.nominating.standing import Standing
 from quorate_office.roll.directory import Member
 from quorate_office.roll.electorates.writing import Progress
 from quorate_office.sealed import announcing, key_holder, setups
@@ -65,6 +66,7 @@ from quorate_web.desk.elections.set_summary import (
 from quorate_web.desk.elections.stated_rules import StatedRules, stated_rules
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.hosting.before_opening import Card, check_before_opening
+from quorate_web.desk.nominations.standing import standing_of
 from quorate_web.desk.refusals import ACTION_ERRORS, DeskError, describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page, require_confirmed
 from quorate_web.server.form import FormFields
@@ -116,6 +118,7 @@ class SecretDraftPage(Page):
     has_unequal_weights: bool
     warnings: Sequence[Text]
     preflight: Card | None
+    nominations: Standing | None
     problem: Text | None
     """Why the election cannot be opened yet."""
     seen: str | None
@@ -205,6 +208,7 @@ async def _show_draft(
         warnings=[error_text(warning) for warning in review.warnings],
         preflight=await check_before_opening(ctx, groups, _draft_url(file), is_secret=True),
         problem=review.problem,
+        nominations=await standing_of(ctx, setup.source),
         seen=review.seen,
         summary_id=summary_id,
         is_checked=key is not None and summary_id in {ctx.query("saved"), ctx.form.value("saved")},

@@ -19,6 +19,7 @@ from quorate_client import (
 )
 from quorate_client.files.io import read_file
 from quorate_office.elections.capacity import setup_warnings
+from quorate_office.nominating.standing import Standing
 from quorate_office.relay.officer import Progress as TrusteesProgress
 from quorate_office.relay.officer import TrusteeRelay
 from quorate_office.roll.directory import Member
@@ -38,6 +39,7 @@ from quorate_web.desk.elections.stated_rules import StatedRules, stated_rules
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.hosting.before_opening import Card, check_before_opening
 from quorate_web.desk.mail.mail_state import site_for
+from quorate_web.desk.nominations.standing import standing_of
 from quorate_web.desk.refusals import NO_FILE, DeskError
 from quorate_web.desk.request import DeskContext, confirmed, desk_page, require_confirmed
 from quorate_web.server.form import FormFields
@@ -93,6 +95,7 @@ class SetupPage(Page):
     rules: StatedRules
     warnings: Sequence[Text]
     preflight: Card | None
+    nominations: Standing | None
 
     step: str
     step_text: Text
@@ -164,6 +167,7 @@ async def show_setup(
         rules=stated_rules(ctx, written.definition, None),
         warnings=[error_text(warning) for warning in (*overview.warnings, *limits)],
         preflight=preflight,
+        nominations=await standing_of(ctx, setup.source),
         step=step.name,
         step_text=STEP_TEXTS[step],
         button=BUTTONS.get(step),

@@ -13,6 +13,7 @@ from quorate_client import ActionResult, Client, LocalError
 from quorate_common.messages import message_of
 from quorate_counting.definition import Definition
 from quorate_office.elections import set_announcing
+from quorate_office.nominating.standing import Standing
 from quorate_office.roll.electorates.writing import Progress
 from quorate_office.sealed.election_files import load_setup
 from quorate_web.desk.elections import progress
@@ -26,6 +27,7 @@ from quorate_web.desk.elections.set_summary import (
 )
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.hosting.before_opening import Card, check_before_opening
+from quorate_web.desk.nominations.standing import standing_of
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page, require_confirmed
 from quorate_web.server.i18n import Text
@@ -48,6 +50,7 @@ class SetDraftPage(Page):
     """The size of each group that may not vote."""
     warnings: Sequence[Text]
     preflight: Card | None
+    nominations: Standing | None
     problem: Text | None
     """Why the election cannot be opened yet."""
     seen: str
@@ -81,6 +84,7 @@ async def _show_draft(ctx: DeskContext, file: str, *, unsure: bool = False) -> R
         warnings=[] if review is None else [error_text(warning) for warning in review.all_warnings],
         preflight=await check_before_opening(ctx, written.definition.groups, _draft_url(file)),
         problem=problem,
+        nominations=await standing_of(ctx, setup.source),
         seen="" if review is None else review.seen,
         is_interrupted=await was_interrupted(ctx, written),
         unsure=unsure,

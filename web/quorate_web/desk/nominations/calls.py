@@ -1,6 +1,6 @@
-"""Desk views for a call: making and changing it, its list, "Put on the ballot", and printing."""
+"""Desk views for a call: making and changing it, its list, the ballot, and printing."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from functools import partial
@@ -11,8 +11,11 @@ from quorate_client import LocalError
 from quorate_client.validation import from_microseconds
 from quorate_common.address import is_local_url
 from quorate_counting.people import awaits_candidates, elects_people
+from quorate_counting.publishing.desk_facts import Declaration
+from quorate_counting.publishing.parts import Phrasing
+from quorate_counting.publishing.report import Outcome, declared_outcome, describe_several_winners
 from quorate_office.meetings.refusals import MeetingRefused
-from quorate_office.nominating import calls, filling
+from quorate_office.nominating import calls, declaring, filling
 from quorate_office.nominating.ballots import Ballot
 from quorate_office.nominating.calls import LiveCall
 from quorate_office.nominating.letters import LETTERS_PER_PAGE, render_letters
@@ -76,6 +79,7 @@ class ListPage(_CallFormPage):
 
     overview: Overview
     done: str
+    outcome_of: Callable[[Declaration], Outcome]
     letters_per_page: int = LETTERS_PER_PAGE
 
 
@@ -88,6 +92,8 @@ class RecordPage(Page):
     source: Source
     overview: Overview
     now: datetime
+    outcome_of: Callable[[Declaration], Outcome]
+    several_winners: Sequence[str]
 
 
 def _has_mail(ctx: DeskContext) -> bool:
@@ -161,6 +167,7 @@ async def show_list(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> Resp
         errors=errors,
         overview=overview,
         done=ctx.query("done"),
+        outcome_of=partial(declared_outcome, phrasing=Phrasing(ctx.gettext)),
     )
     return ctx.render_page(page, 422 if errors else 200)
 
@@ -250,19 +257,58 @@ async def fill(ctx: DeskContext) -> Response:
     """Put the nominees on the ballot. With `yes_or_no`, that office gets a vote on each."""
     office = ctx.form.value("yes_or_no")
     yes_or_no = _read_number("yes_or_no", office) if office else None
+    await _change_ballot(ctx, partial(filling.put_on_ballot, yes_or_no=yes_or_no))
+    return back_to_list(ctx, "filled")
+
+
+async def _change_ballot(ctx: DeskContext, work: Callable[[LiveCall], None]) -> None:
     try:
-        await with_call(ctx, partial(filling.put_on_ballot, yes_or_no=yes_or_no))
+        await with_call(ctx, work)
     except MeetingRefused as refusal:
         raise DeskError(refusal_text(refusal)) from None
-    return back_to_list(ctx, "filled")
+
+
+@desk_page
+async def declare(ctx: DeskContext) -> Response:
+    """Declare an office's candidates elected without a vote, or the office vacant."""
+    office = _read_number("office", ctx.form.value("office"))
+    seen = ctx.form.value("seen")
+    language = ctx.desk.organisation.language
+    await _change_ballot(
+        ctx, partial(declaring.declare, office=office, seen=seen, language=language)
+    )
+    return back_to_list(ctx, "saved")
+
+
+@desk_page
+async def take_back_declaration(ctx: DeskContext) -> Response:
+    """Put a declared office to the vote again."""
+    office = _read_number("office", ctx.form.value("office"))
+    await _change_ballot(ctx, partial(declaring.take_back, office=office))
+    return back_to_list(ctx, "saved")
+
+
+@desk_page
+async def mail_declarations(ctx: DeskContext) -> Response:
+    """Mail the declarations to the members, since no election opens."""
+    await with_call(ctx, declaring.mail_declarations)
+    return back_to_list(ctx)
 
 
 @desk_page
 async def record(ctx: DeskContext) -> Response:
     """Show the record of the nominations, to print."""
     overview = await with_call(ctx, partial(read_overview, has_mail=_has_mail(ctx)))
-    now = await ctx.client.cluster_clock()
-    return ctx.render_page(RecordPage(source=source_of(ctx), overview=overview, now=now))
+    phrasing = Phrasing(ctx.gettext)
+    declarations = [office.declaration for office in overview.declared]
+    page = RecordPage(
+        source=source_of(ctx),
+        overview=overview,
+        now=await ctx.client.cluster_clock(),
+        outcome_of=partial(declared_outcome, phrasing=phrasing),
+        several_winners=describe_several_winners((), declarations, phrasing),
+    )
+    return ctx.render_page(page)
 
 
 @desk_page

@@ -160,6 +160,12 @@ async def answer(ctx: DeskContext) -> Response:
 
 
 @desk_page
+async def confirm(ctx: DeskContext) -> Response:
+    """Let a nominee stand who may not vote on the question."""
+    return await _decide(ctx, answers.confirm, {})
+
+
+@desk_page
 async def refuse(ctx: DeskContext) -> Response:
     """Refuse a nomination, with a reason."""
     work = partial(answers.refuse, reason=ctx.form.value("reason"))

@@ -1,0 +1,196 @@
+"""Offices that are filled without a vote, or left vacant: what that means for a ballot.
+
+Rule 1. A draft keeps a declared question, so the declaration can be taken back. Only the election
+        that opens lacks it, and states the declaration in its description. A meeting's vote changes
+        at once, since members get the agenda long before it opens.
+Rule 2. A declaration holds while its question and its nominees are as they were, and nominations
+        are closed. Otherwise nothing opens. It also holds if its question is removed.
+Rule 3. Opening stores the declarations under the election's identity. Results read only those, and
+        never the description. So none can be added or changed afterwards.
+"""
+
+import re
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from pathlib import Path
+from typing import NamedTuple
+
+from quorate_client import LocalError, WrittenElection
+from quorate_counting.publishing.desk_facts import Declaration
+from quorate_counting.publishing.parts import Phrasing
+from quorate_counting.publishing.report import declared_outcome
+from quorate_counting.publishing.sentences import Translate
+from quorate_counting.questions import MAX_TEXT_BYTES, Question
+from quorate_office.i18n import translations
+from quorate_office.nominations.offices import districts_of, keyed_questions, locate_offices
+from quorate_office.nominations.records import (
+    Call,
+    Declared,
+    DeclaredOutcome,
+    Nomination,
+    Records,
+    Source,
+    short_digest,
+)
+from quorate_office.store.database import STORE_FILE, Store
+from quorate_office.store.locks import retrying
+
+_SIGN = "\N{BLACK DIAMOND}"
+"""It begins the heading of the declarations, so that they are found in any language."""
+_STATED = re.compile(rf"(?:\A|\n\n)\*\*{_SIGN} .+\*\*(?:\n- .+)+")
+
+
+class Opening(NamedTuple):
+    """A draft as it would open, with the declarations that would belong to its result."""
+
+    written: WrittenElection
+    outcomes: Sequence[DeclaredOutcome] = ()
+
+
+def digest_question(question: Question, district: Collection[str]) -> str:
+    """Return a text that changes with all that a declaration takes from its question."""
+    added = (bool(question.write_ins), question.none_of_the_above, question.default_option)
+    return short_digest(question.text, question.seats, question.choices, added, sorted(district))
+
+
+def digest_nominees(call: Call, nominations: Iterable[Nomination]) -> str:
+    """Return a text that changes with those of an office's nominees who are not out."""
+    standing = [nomination for nomination in nominations if not nomination.is_out]
+    return short_digest(sorted((nominee.id, nominee.is_ready(call)) for nominee in standing))
+
+
+def describe(declaration: Declaration, gettext: Translate) -> str:
+    """Return a declaration on one line, for a ballot or a mail."""
+    outcome = declared_outcome(declaration, Phrasing(gettext, name=str))
+    office = f"{outcome.text} ({outcome.district})" if outcome.district else outcome.text
+    _, *figures = outcome.headline.notes  # a heading has the first
+    return " ".join([f"{office} \N{EN DASH} {outcome.headline.as_text(gettext)}.", *figures])
+
+
+def heading(gettext: Translate) -> str:
+    """Return the words above the lines of `describe`."""
+    return declared_outcome(Declaration("", ()), Phrasing(gettext)).headline.notes[0]
+
+
+def without_declarations(description: str) -> str:
+    """Return a description as its officer wrote it, for a copy or a further round."""
+    return _STATED.sub("", description).lstrip("\n") if _SIGN in description else description
+
+
+def with_declarations(description: str, declared: Sequence[Declared]) -> str:
+    """Return a description that ends with these declarations, and has no others."""
+    own_text = without_declarations(description)
+    if not declared:
+        return own_text
+    gettext = translations(declared[0].language).gettext
+    lines = [f"**{_SIGN} {heading(gettext)}**"]
+    lines += [f"- {describe(office.declaration, gettext)}" for office in declared]
+    return "\n\n".join(filter(None, [own_text, "\n".join(lines)]))
+
+
+def fitting(description: str, declared: Sequence[Declared]) -> list[Declared]:
+    """Return as many declarations as a description has room for."""
+    stated = list[Declared]()
+    for office in declared:
+        if len(with_declarations(description, [*stated, office]).encode()) <= MAX_TEXT_BYTES:
+            stated.append(office)
+    return stated
+
+
+def read_declared(folder: Path, source: Source) -> tuple[Call | None, dict[int, Declared]]:
+    """Return the call of a draft or a meeting, and its declarations by office.
+
+    An unusable store counts as empty. It is reported where it is needed.
+    """
+    if (folder / STORE_FILE).exists():
+        with suppress(LocalError), Store(folder, create=False) as store:
+            records = Records(store)
+            if call := records.call(source):
+                return call, records.declared(call)
+    return None, {}
+
+
+def plan_opening(folder: Path, source: Source, draft: WrittenElection) -> Opening:
+    """Return a draft without its declared questions.
+
+    A question that has changed since stays, and so do all if none would be left. The checks before
+    opening then refuse the draft. Of a set, a single part may be left.
+    """
+    call, declared = read_declared(folder, source)
+    if call is None:
+        return Opening(draft)
+    decided_ids = _decided_ids(call, declared, draft)
+    if len(decided_ids) == len(draft.definition.questions):
+        return Opening(draft)
+
+    parts = [_without_questions(part, decided_ids) for part in draft.parts or [draft]]
+    parts = [part for part in parts if part.definition.questions]
+    ballots = [part.definition.groups for part in parts]
+    everybody = draft.definition.groups
+    told_groups = {office: set[str]() for office in declared}
+    for index, part in enumerate(parts):
+        groups = part.definition.groups
+        own = [office for office in declared.values() if _is_on(office, groups, ballots)]
+        stated = fitting(part.definition.description, own)
+        for office in stated:
+            told_groups[office.office].update(groups)
+        description = with_declarations(part.definition.description, stated)
+        parts[index] = replace(part, definition=replace(part.definition, description=description))
+
+    outcomes = list[DeclaredOutcome]()
+    for office in declared.values():
+        concerned = set(office.declaration.groups or everybody)
+        untold = sorted(concerned - told_groups[office.office])
+        outcomes.append(DeclaredOutcome(office.declaration, untold))
+    return Opening(_joined(_without_questions(draft, decided_ids), parts), outcomes)
+
+
+def _decided_ids(call: Call, declared: Mapping[int, Declared], draft: WrittenElection) -> set[str]:
+    """Return the ids of the questions that are declared, and have not changed since."""
+    questions = keyed_questions(draft.definition.questions)
+    districts = districts_of(draft)
+    decided_ids = set[str]()
+    for office, key in locate_offices(call, questions).items():
+        digest = digest_question(questions[key], districts.get(key, ()))
+        if office in declared and declared[office].question_digest == digest:
+            decided_ids.add(questions[key].id)
+    return decided_ids
+
+
+def _without_questions(written: WrittenElection, ids: Collection[str]) -> WrittenElection:
+    kept = tuple(question for question in written.definition.questions if question.id not in ids)
+    return replace(written, definition=replace(written.definition, questions=kept))
+
+
+def _is_on(office: Declared, ballot: Sequence[str], ballots: Iterable[Sequence[str]]) -> bool:
+    """Return whether a declaration belongs on a ballot. Each ballot is given by its groups.
+
+    A district's is on a wider ballot only for members who get no ballot of that district.
+    """
+    district = set(office.declaration.groups)
+    if not district or district.issuperset(ballot):
+        return True
+    served = {group for groups in ballots if district.issuperset(groups) for group in groups}
+    return not (district - served).isdisjoint(ballot)
+
+
+def _joined(whole: WrittenElection, parts: Sequence[WrittenElection]) -> WrittenElection:
+    """Return the election of these parts. The only secret ballot that is left of a set is no set.
+
+    The only ordinary ballot stays a part, since the draft of an ordinary election is no file.
+    """
+    if whole.is_set and (len(parts) > 1 or whole.sealed is None):
+        return replace(whole, parts=tuple(parts))
+    return replace(whole, definition=parts[0].definition, parts=())
+
+
+def keep_outcomes(folder: Path, opening: Opening, identity: bytes) -> None:
+    """Store the declarations of an election that is about to open with this `Vote.identity`."""
+
+    def keep() -> None:
+        with Store(folder) as store, store.transaction():
+            Records(store).put_outcomes(opening.written.name, identity, opening.outcomes)
+
+    if opening.outcomes:
+        retrying(keep)
