@@ -65,6 +65,9 @@ ROLES = {
             "election", "app", "Create and manage elections, and see their results."
         ),
         "meeting": CommandEntry("meeting", "app", "Hold a general meeting, with votes by phone."),
+        "document": CommandEntry(
+            "document", "app", "Attach PDF files to a meeting, an agenda item or an election."
+        ),
         "paper": CommandEntry(
             "paper", "app", "Mark members for paper ballots, and count the papers."
         ),

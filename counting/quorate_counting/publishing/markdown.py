@@ -52,6 +52,13 @@ _SPAN = re.compile(
     re.ASCII | re.IGNORECASE,
 )
 """A link with a label, an address in angle brackets, or words between a pair of marks."""
+_BARE_URL = re.compile(
+    # A host without a user's name, and then the rest, in which round brackets come only in pairs.
+    rf"https?://[^\s{_NOT_URL}{_QUOTES}/\\?#@]+"
+    rf"(?:[/?#](?:[^\s{_NOT_URL}{_QUOTES}]|\([^\s{_NOT_URL}]*\))*)?"
+    r"(?<![.,;:!?\]])",  # that belongs to the sentence
+    re.ASCII | re.IGNORECASE,
+)
 _TEMPLATES = {
     "a": Markup('<a href="{1}" rel="noopener noreferrer nofollow" target="_blank">{0}</a>'),
     "br": Markup("<br>"),
@@ -84,6 +91,17 @@ def to_html(text: str) -> Markup:
         if tag
     ]
     return _render_html(blocks)
+
+
+@lru_cache(1024)
+def with_links(text: str) -> Markup:
+    """Return a question's wording as HTML. Every character stays. A web address is a link."""
+    nodes = list[Element | str]()
+    offset = 0
+    for match in _BARE_URL.finditer(text):
+        nodes += [text[offset : match.start()], Element("a", match[0], [match[0]])]
+        offset = match.end()
+    return _render_html([*nodes, text[offset:]])
 
 
 def to_text(text: str) -> str:

@@ -9,7 +9,7 @@ import re
 from markupsafe import Markup, escape
 
 from quorate_counting.display import isolated, visible
-from quorate_counting.publishing.markdown import to_html
+from quorate_counting.publishing.markdown import to_html, with_links
 
 _ISOLATED = re.compile("\u2068([^\u2068\u2069]*)\u2069")
 """A name between the two marks that `display.isolated` puts around it."""
@@ -43,6 +43,7 @@ FILTERS = {
     "amount": amount,
     "harmless": harmless,
     "markdown": to_html,
+    "with_links": with_links,
     "name": name,
     "names": names,
 }

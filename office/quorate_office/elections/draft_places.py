@@ -1,10 +1,11 @@
 """Moves a draft whose questions have gained or lost their groups.
 
 A plain election's draft is in the cluster, and a set's is a file. Save the new one, let its
-nominations follow, and only then drop the old one: an interruption then loses nothing.
-Everything here raises LocalError.
+nominations and documents follow, and only then drop the old one: an interruption then loses
+nothing. Everything here raises LocalError.
 """
 
+from contextlib import suppress
 from pathlib import Path
 
 from quorate_client import Client, LocalError, WrittenElection
@@ -22,6 +23,17 @@ class UnseenDraftError(LocalError):
     def __init__(self, draft: Draft) -> None:
         super().__init__(f"{draft.name}: there is a draft of that name already")
         self.draft = draft
+
+
+def name_of_edited(client: Client, folder: Path, *, file: str, replaces: bytes) -> str:
+    """Return the name of the draft in `file` or with the hash `replaces`, or "" for a new one."""
+    if file:
+        with suppress(LocalError):
+            _, written = load_setup(folder, file)
+            return written.name
+    drafts = client.list_drafts() if replaces else []
+    names = [draft.name for draft in drafts if draft.definition_hash == replaces]
+    return names[0] if len(names) == 1 else ""
 
 
 def save_file(  # noqa: PLR0913 - a draft, and where it was before

@@ -28,6 +28,7 @@ from quorate_common.sample_members import GROUP, is_practice
 from quorate_counting.definition import ELECTION_CODES, MEMBERS, Definition
 from quorate_office.election_toml import Table
 from quorate_office.elections import drafting, manage
+from quorate_office.elections.documents import forget_draft
 from quorate_office.elections.sample_members import MARKER, is_running, sample_letters
 from quorate_office.i18n import SOURCE_LANGUAGE, translations
 from quorate_office.mail import Mailer
@@ -184,6 +185,7 @@ def end(client: Client, folder: Path) -> None:
     for draft in client.list_drafts():
         if _is_practice_draft(client, draft.name):
             _check_action(client.drop_draft(draft.name, replaces=draft.definition_hash).outcome)
+            forget_draft(client, folder, draft.name)
     elections = client.list_elections(page_size=_PAGE_SIZE, past_decisions=False)
     for setup in _secret_drafts(folder, announced_names(elections)):
         _check_action(setups.thaw(client, setup, discard=True).outcome)

@@ -8,6 +8,7 @@ from starlette.types import Lifespan
 
 from quorate_web.desk import auth
 from quorate_web.desk.auth import AuthMiddleware, DeskSecret
+from quorate_web.desk.elections import documents
 from quorate_web.desk.elections import routes as elections
 from quorate_web.desk.help import help_page
 from quorate_web.desk.hosting import routes as hosting
@@ -39,6 +40,7 @@ _POST = ["POST"]
 ROUTES = [
     *members.ROUTES,
     *elections.ROUTES,
+    *documents.ROUTES,
     *meetings.ROUTES,
     *nominations.ROUTES,
     *paper.ROUTES,

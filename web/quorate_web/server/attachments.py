@@ -1,21 +1,34 @@
-"""A web server's cache of candidates' photos and long statements. The client verifies each hash."""
+"""A web server's cache of photos, long statements and documents. The client verifies each hash."""
 
 import asyncio
 from collections import OrderedDict
-from collections.abc import Iterable
+from collections.abc import AsyncIterator, Iterable
 from contextlib import suppress
+from dataclasses import dataclass
 from weakref import WeakValueDictionary
 
 from quorate_client import AsyncClient, NotFound, QuorateError, reading_with
-from quorate_common.attachments import statement_text
+from quorate_common.attachments import CHUNK_BYTES, statement_text
 from quorate_common.logs import once_a_minute
 from quorate_counting.questions import Question
 from quorate_web.server.reader import held_tokens
 
 MAX_CACHED_BYTES = 32 << 20
 MAX_PARALLEL_FETCHES = 8
+MAX_CACHED_DOCUMENT_BYTES = 64 << 20
+MAX_PARALLEL_DOCUMENTS = 2  # a node allows no more downloads on one connection
+CHUNK_PAUSE_S = 0.002
+"""Downloads take turns, and each chunk is followed by this pause. That leaves the process to the
+ballots, however many members fetch a document. Together they get at most 32 MB/s."""
 STATEMENTS_TIMEOUT_S = 5.0
 """After this, a ballot is shown without the statements that have not arrived."""
+
+
+@dataclass(frozen=True)
+class _Document:
+    """A document's content. Unlike bytes, it can be referred to weakly."""
+
+    content: bytes
 
 
 class AttachmentCache:
@@ -30,6 +43,11 @@ class AttachmentCache:
         self._fetching = WeakValueDictionary[str, asyncio.Lock]()
         self._slots = asyncio.Semaphore(MAX_PARALLEL_FETCHES)
         self._log = once_a_minute(__name__)
+        self._recent_documents = OrderedDict[bytes, _Document]()
+        # A slow download keeps its document, so later ones share that copy after its eviction.
+        self._documents = WeakValueDictionary[bytes, _Document]()
+        self._document_slots = asyncio.Semaphore(MAX_PARALLEL_DOCUMENTS)
+        self._sending = asyncio.Lock()
 
     async def get(self, client: AsyncClient, digest: str) -> bytes:
         """Return a file by its hash. Raises what `get_attachment` raises."""
@@ -48,6 +66,32 @@ class AttachmentCache:
             _, evicted = self._files.popitem(last=False)
             self._size -= len(evicted)
         return content
+
+    async def stream_document(
+        self, client: AsyncClient, name: str, digest: bytes
+    ) -> AsyncIterator[bytes]:
+        """Return the chunks of a document that the nodes have just listed for the visitor.
+
+        Raises what `get_document` raises.
+        """
+        async with self._fetching.setdefault(f"document {digest.hex()}", asyncio.Lock()):
+            document = self._documents.get(digest)
+            if document is None:
+                async with self._document_slots:
+                    document = _Document(await client.get_document(name, digest))
+                self._documents[digest] = document
+        recent = self._recent_documents
+        recent[digest] = document
+        recent.move_to_end(digest)
+        while sum(len(kept.content) for kept in recent.values()) > MAX_CACHED_DOCUMENT_BYTES:
+            recent.popitem(last=False)
+        return self._paced_chunks(document)
+
+    async def _paced_chunks(self, document: _Document) -> AsyncIterator[bytes]:
+        for start in range(0, len(document.content), CHUNK_BYTES):
+            async with self._sending:
+                await asyncio.sleep(CHUNK_PAUSE_S)
+            yield document.content[start : start + CHUNK_BYTES]
 
     async def statements(
         self, client: AsyncClient, questions: Iterable[Question]

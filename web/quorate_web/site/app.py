@@ -31,6 +31,7 @@ from quorate_web.site.record_cache import RecordCache
 from quorate_web.site.views import (
     attachments,
     ballot,
+    documents,
     elections,
     hold,
     login,
@@ -72,6 +73,7 @@ _ROUTES = [  # tried in this order
     Route("/result.{form:str}", results.result_file),
     Route("/certificate", results.site_certificate),
     *meeting.ROUTES,
+    *documents.ROUTES,
     *TRUSTEE_PAGE,
     Route(portal.PREFIX + "{page:path}", portal.portal, methods=["GET", "POST"]),
     Route("/about", site.about_page),

@@ -20,7 +20,7 @@ import { Unavailable, download, getJson } from "./http.js";
  *
  * @typedef {{annulled_because: string, complaints_until: number, ends: number, may_open: number,
  *   opens: number, record: string, stage: string, time: number, waits_for: string,
- *   notices?: string[], paper_until?: number, withdrawn?: Record<string, number[]>}} Status
+ *   documents?: number, notices?: string[], paper_until?: number, withdrawn?: Record<string, number[]>}} Status
  */
 
 /** The names of the elections that were fetched, by their hash. @type {Map<string, string>} */

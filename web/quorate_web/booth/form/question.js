@@ -5,7 +5,7 @@ import { candidatesOf, hasLists, isCumulative, isMotion, isYesOrNo, kindOf, maxS
 import { rankByButtons } from "../ranking.js";
 import { make, verbatim } from "../ui/dom.js";
 import { _, live, localized, onLanguageChange, translate, withName } from "../ui/i18n.js";
-import { prose } from "../ui/markdown.js";
+import { prose, withLinks } from "../ui/markdown.js";
 import { cumulativeFields, cumulativeInstructions, limitsYes, withYesLimit } from "./budget.js";
 import { candidate } from "./candidate.js";
 import { offered } from "./offer.js";
@@ -34,7 +34,7 @@ export function questionFieldset(defined, number, count, { order, withdrawn, fil
   return make(
     "fieldset",
     { class: "question", id: `question-${number}`, tabindex: -1, "aria-describedby": `how-${number}` },
-    make("legend", {}, make("h2", { dir: "auto" }, count > 1 ? `${number + 1}. ${question.text}` : question.text)),
+    make("legend", {}, make("h2", { dir: "auto" }, count > 1 && `${number + 1}. `, withLinks(question.text))),
     question.description && prose(question.description),
     make("p", { class: "hint", id: `how-${number}` }, how),
     withdrawn.length > 0 && withdrawals(question, withdrawn, restore),

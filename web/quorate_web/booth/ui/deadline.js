@@ -7,7 +7,7 @@
  */
 
 import { countChanges } from "../api/cast.js";
-import { fetchStatus } from "../api/election.js";
+import { fetchStatus, readLink } from "../api/election.js";
 import { make } from "./dom.js";
 import { _, keyForReason, live, localized } from "./i18n.js";
 
@@ -107,6 +107,18 @@ export class Deadline {
     update();
     this.#shown.push({ notice: box, update });
     return make("div", { "aria-live": "polite" }, box);
+  }
+
+  /** Return the link to the election's documents, which shows while it has any. @param {string} name */
+  documentsLink(name) {
+    const address = readLink(`/documents?${new URLSearchParams({ name })}`);
+    const line = make("p", {}, make("a", { href: address, target: "_blank" }, live(() => _("Documents"))));
+    const update = () => {
+      line.hidden = !this.#now.documents;
+    };
+    update();
+    this.#shown.push({ notice: line, update });
+    return line;
   }
 
   /** @returns {[string, import("./i18n.js").Values][]} */

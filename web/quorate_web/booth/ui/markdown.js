@@ -24,12 +24,34 @@ const SPAN = new RegExp(
     String.raw`(?=$|[ \xa0.,;:!?)\]${QUOTES}-])`,
   "gi",
 );
+const BARE_ADDRESS = new RegExp(
+  String.raw`https?://[^\t-\r${NOT_URL}${QUOTES}/\\?#@]+` +
+    String.raw`(?:[/?#](?:[^\t-\r${NOT_URL}${QUOTES}]|\([^\t-\r${NOT_URL}]*\))*)?`,
+  "gi",
+);
 
 /** @typedef {import("./dom.js").Child} Child */
 
 /** Return a link that opens in another tab and tells its site nothing. @param {string} href @param {Child[]} content */
 export const externalLink = (href, ...content) =>
   make("a", { href, rel: "noopener noreferrer nofollow", target: "_blank" }, content);
+
+/**
+ * Return a question's wording. Every character stays. A web address is a link.
+ *
+ * @param {string} text
+ * @returns {Child[]}
+ */
+export function withLinks(text) {
+  const nodes = [];
+  let offset = 0;
+  for (const { 0: whole, index } of text.matchAll(BARE_ADDRESS)) {
+    const address = whole.replace(/[.,;:!?\]]+$/, ""); // that belongs to the sentence
+    nodes.push(text.slice(offset, index), externalLink(address, address));
+    offset = index + address.length;
+  }
+  return [...nodes, text.slice(offset)];
+}
 
 /** Return a text as elements. @param {string} text */
 export function prose(text) {

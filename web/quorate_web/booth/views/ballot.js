@@ -88,6 +88,7 @@ export async function showBallot(visit, orders) {
     riskNotice(definition),
     caveats(definition, comparison(definition, voter, setFingerprint()), backupOptions("fill.begun", visit)),
     deadline.officersNotices(),
+    deadline.documentsLink(definition.title),
     annulledNotes(),
     definition.description && prose(definition.description),
     form,

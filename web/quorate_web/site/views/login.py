@@ -59,7 +59,7 @@ from quorate_web.site.views.ballot import open_ballot, review
 
 _TARGETS = ("next", "meeting", "result")
 """The fields that name the election, the meeting or the result that a voter came for."""
-_READ_PAGES = ("/result", "/certificate", "/small-print")
+_READ_PAGES = ("/result", "/certificate", "/small-print", "/documents")
 """The pages that a link with a read token may lead to."""
 _ATTEMPTS_PER_LOGIN = 2
 """A script's login counts twice against the rate limit: its challenge, and its signature."""

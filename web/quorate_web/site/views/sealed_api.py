@@ -369,6 +369,7 @@ async def _status_json(cached: CachedElection) -> dict[str, object]:
     return {
         "annulled_because": response.annulled_because,
         "complaints_until": response.complaints_until_us // 1000,
+        "documents": listed.documents,
         "ends": response.ends_us // 1000,
         "may_open": response.may_open_us // 1000,
         "notices": [notice.text for notice in listed.corrections.notices] if is_open else [],
