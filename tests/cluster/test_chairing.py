@@ -380,7 +380,7 @@ def test_a_paper_voter_is_offered_in_the_next_vote_and_marked_only_on_request(ow
     assert "Vote 1a" in desk.press("Repeat this vote")
     assert not owners.meeting.current.paper_marks
     assert "Hand out one paper for Cyd" in desk.press("Mark for paper: Cyd", times=2)
-    assert "the tellers can tell how they voted" in desk.text
+    assert "the tellers can tell how they voted" not in desk.text  # the vote is not secret
     assert owners.meeting.current.paper_marks == 1
 
 
@@ -418,3 +418,66 @@ def test_votes_and_limits_change_only_as_the_officer_sees_them(owners):
     desk.open(f"/meeting/vote?name={owners.name}&vote={owners.meeting.votes[1].name}")
     desk.press("Save", {"q0.votes": "5"})
     assert (question(2).votes_to_spread, question(2).best) == (5, 3)
+
+
+def test_papers_printed_beforehand_are_outdated_by_a_withdrawal(office, capsys):
+    folder, client, desk = office
+    owners = Owners("planned", client, desk, capsys)
+    (folder / "agm.toml").write_text(FILE.format(name="planned") + "paper = true\n")
+    assert main(["meeting", "create", "agm.toml"]) == 0
+    owners.run("add 'Mend the roof?' --majority 2/3")
+    owners.run("add Chair? --candidate Gus --candidate Hal --candidate Ivy")
+    owners.run("add Dismiss? --secret --count-every-ballot")
+    agenda, _, rest = owners.chair().partition("Check before you invite")
+    assert "at least two thirds" in agenda
+    assert "Gus · Hal · Ivy" in agenda
+    assert "Before the meeting" in rest
+
+    _, motion, election, secret = desk.follow("One for each vote").split("Ballot paper")
+    assert "Share: Filled in by the officer" in motion
+    assert "Gus Hal Ivy" in election  # no numbers, which the withdrawal would shift
+    assert "can tell how you voted" not in motion + election
+    assert "can tell how you voted" in secret
+    assert "an officer or whoever runs the servers could find out" in secret
+    assert "Some papers show" not in desk.open("/paper/print?name=planned-1")
+    assert "Some papers show" in desk.open("/paper/print?name=planned-3")
+
+    outdated = "has changed since its ballot papers were printed"
+    assert outdated not in owners.chair()
+    owners.follow("Withdraw a candidate")
+    page = desk.press("Record the withdrawal", {"candidate": "q1: Hal"})
+    assert "Hal has withdrawn" in page
+    assert "Gus · Ivy" in page
+    assert page.count(outdated) == 1
+    assert "Withdrawn before the vote: Hal" in desk.open("/meeting/minutes?name=planned")
+    for line in ("begin", "check-in Ada Bob", "open 2"):
+        owners.run(line)
+    assert outdated in desk.open("/paper?name=planned-2")
+    desk.open("/paper/ballots?name=planned-2&weight=written")
+    assert outdated not in owners.chair()
+
+
+def test_steps_about_a_holder_name_her_proxies(owners, capsys):
+    desk = owners.desk
+    assert main(["organisation", "set", "--url", "https://vote.test"]) == 0
+    assert "also votes for: Eve" in owners.run("link Ada")
+    assert "this code also votes for: Eve" in owners.run("replace-code Ada --yes")
+    assert "also votes" not in owners.run("replace-code Bob --yes")
+    desk.open(f"/meeting/codes?name={owners.name}")
+    assert "also votes for: Eve" in desk.press("Replace", {"misdirected": "Ada"})
+    desk.open(f"/meeting/door?name={owners.name}")
+    assert "also votes for: Eve" in desk.press("Show code: Ada")
+
+    owners.chair()
+    desk.press("Allow paper from the next vote on")
+    owners.run("add Roof?")
+    owners.run("open")
+    assert "Holds a proxy of: Eve" in desk.open(f"/paper?name={owners.name}-1&q=Ada")
+    answer = desk.press("Mark for paper: Ada")
+    assert "Marked: hand out one paper for their own vote Ada" in answer
+    assert "Holds a proxy of: Eve. Each proxy needs a mark" in answer
+    assert "Tell the member" not in answer
+    assert "Represented by Ada." in desk.press("Mark for paper: Eve")
+    assert owners.meeting.current.paper_marks == 2
+    main(["paper", "mark", f"{owners.name}-1", "Ada"])
+    assert "Ada also votes for: Eve" in capsys.readouterr().err

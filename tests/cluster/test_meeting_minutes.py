@@ -150,6 +150,21 @@ def test_the_minutes_tell_namesakes_apart(client, club):
     assert b"Jo (30)" in write_minutes(club.minutes())
 
 
+def test_finished_minutes_keep_a_member_number_after_the_namesake_is_erased(client, club):
+    holder, excluded = (
+        add_member(client, club.letters, "Kim", group=club.name, member_number=own, namesake=True)
+        for own in ("40", "41")
+    )
+    club.proxy(club.cyn, holder)
+    assert client.put_vote(club.name, votes.draft_of(votes.motion("?"), excluded=[excluded.number]))
+    club.end()
+    remove_member(client, excluded.login_id)
+    assert client.erase_voter(excluded.login_id)
+    minutes = write_minutes(club.minutes())
+    assert b"Kim (40)" in minutes
+    assert b"Kim (41)" not in minutes
+
+
 def test_a_meeting_that_ended_elsewhere_has_the_weights_of_its_end(client, club):
     presence = client.get_meeting(club.name).presence
     assert client.end_meeting(club.name)
