@@ -5,6 +5,7 @@ import json
 import re
 import shlex
 import time
+from contextlib import suppress
 from dataclasses import replace
 from datetime import UTC, datetime
 from email import message_from_bytes, policy
@@ -19,12 +20,13 @@ from quorate_office.letters.proxy_form import wording_digest
 from quorate_office.mail import Mailer, Request
 from quorate_office.mail.meeting_mail import find_untold, find_untold_cancellations
 from quorate_office.mail.queue import MailQueue, State
+from quorate_office.mail.writer import Writer
 from quorate_office.meetings.proxy_requests import change_requests
 from quorate_office.roll.credentials import open_codes
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates.announced import Electorate
 from quorate_office.store.database import Store
-from support.nodes.cluster import LocalCluster
+from support.nodes.cluster import LocalCluster, eventually
 from support.pages.scriptless_officer import officer_at_desk
 from support.services.mail_server import MailServer, text_of
 
@@ -418,3 +420,105 @@ def test_desk_offers_letters_to_owners_who_were_invited_by_letter(manager):
         desk.open("/meetings")
         assert "not been told" in desk.press("Do not tell them")
         assert "not been told" not in desk.press("Do not tell them", {"sure": "yes"})
+
+
+def attached_minutes(server):
+    """Return the words of each mail's attachment, by its reader's first name."""
+    attached = {}
+    for address, content in server.mails:
+        [attachment] = message_from_bytes(content, policy=policy.default).iter_attachments()
+        assert attachment.get_filename() == "minutes.html"
+        attached[address.partition("@")[0]] = words_of(attachment.get_content())
+    return attached
+
+
+def hold_meeting(manager):
+    name = manager.name
+    manager.run(f"meeting begin {name} --yes")
+    manager.run(f"meeting check-in {name} Ann Ben Dee")
+    manager.run(f"meeting hands {name} 1 --for 215 --against 85 --yes")
+    manager.run(f"meeting end {name} --yes")
+
+
+def test_minutes_reach_each_owner_once_without_the_attendance(manager, monkeypatch):
+    name = manager.name
+    manager.plan()
+    assert "has not ended" in manager.run(f"mail minutes {name} --yes", 6)
+    hold_meeting(manager)
+    signed = manager.run(f"meeting minutes {name} --chair 'Zoë Park'")
+
+    take = Writer.take
+
+    def die_before_the_last(writer, delivery):
+        if len(manager.server.mails) == len(MAILED) - 1:
+            raise SystemError
+        return take(writer, delivery)
+
+    with monkeypatch.context() as patch, suppress(SystemError, AssertionError):
+        patch.setattr(Writer, "take", die_before_the_last)
+        manager.mail("minutes")
+    first = attached_minutes(manager.server)
+    [text] = manager.mail("minutes").values()
+    attached = first | attached_minutes(manager.server)
+    assert len(first) == 2
+    assert sorted(attached) == MAILED
+    assert text.startswith("Minutes: Owners' meeting\n")
+    [minutes] = set(attached.values())
+    assert "1. Paint the hall? Adopted" in minutes
+    assert "Chair of the meeting Zoë Park" in minutes
+    assert "Dee" in signed
+    assert "Dee" not in minutes
+    assert minutes == words_of(manager.run(f"meeting minutes {name} --for-members"))
+    assert "Hello Dee, The minutes of the meeting" in manager.letters("minutes")
+    assert manager.run(f"meeting minutes {name}") == signed
+
+    manager.run(f"meeting minutes {name} --note 'The roof leaks.'")
+    assert not manager.mail("minutes")
+    assert sorted(manager.mail("minutes", "--again")) == MAILED
+    assert "The roof leaks." in attached_minutes(manager.server)["ann"]
+
+
+@pytest.mark.extended
+def test_desk_sends_the_minutes_and_then_corrected_ones(manager):
+    manager.plan()
+    hold_meeting(manager)
+    manager.server.mails.clear()
+    with officer_at_desk(Path.cwd()) as desk:
+        desk.open(f"/meeting?name={manager.name}")
+        assert "1 member has no e-mail address" in desk.follow("Send the minutes")
+        page = desk.url
+        desk.press("Send 3 e-mails", times=2)
+        eventually(lambda: "The minutes are sent" in desk.open(page), "the mails")
+        assert len(manager.server.mails) == len(attached_minutes(manager.server)) == 3
+        desk.follow("Print 1 letter")
+        order = {"who": "not-mailed", "organisation": "The house"}
+        assert "enclose a copy" in desk.press("Prepare the letters", order)
+        desk.open(page)
+        desk.follow("Send corrected minutes")
+        desk.press("Send 3 e-mails", times=2)
+        eventually(lambda: "The minutes are sent" in desk.open(page), "the mails")
+        assert len(manager.server.mails) == 6
+
+
+def test_minutes_name_the_candidates_who_left_the_ballot_after_the_invitation(manager):
+    name = manager.name
+
+    def ballot(*candidates):
+        return " ".join(f"--candidate '{candidate}'" for candidate in candidates)
+
+    manager.plan(motions=())
+    everybody = ("Gus Gale", "Hal Hrat", "Ivy Ince", "Jo Jones")
+    manager.run(f"meeting add {name} 'Who shall chair?' {ballot(*everybody, 'Dummy')}")
+    manager.run(f"meeting reword {name} 1 {ballot(*everybody)}")
+    manager.mail("invite")
+    assert "withdrawn: Jo Jones" in manager.run(f"meeting withdraw {name} 1 'Jo Jones'")
+    assert "run quorate mail correction" in manager.warnings
+    manager.run(f"meeting reword {name} 1 {ballot('Gus Gale', 'Hal Hart')}")
+
+    minutes = words_of(manager.run(f"meeting minutes {name}"))
+    assert "Withdrawn before the vote: Jo Jones, Ivy Ince Not put" in minutes
+    assert "First wording: Who shall chair? (Gus Gale, Hal Hrat, Ivy Ince)" in minutes
+    assert "Dummy" not in minutes
+    manager.run(f"meeting reword {name} 1 {ballot('Gus Gale', 'Hal Hart', 'Jo Jones')}")
+    [vote] = json.loads(manager.run(f"meeting minutes {name} --json"))["votes"]
+    assert vote["withdrawn"] == ["Ivy Ince"]

@@ -17,6 +17,7 @@ from quorate_common.commands import command_output
 from quorate_office.mail import Mailer
 from quorate_office.mail.microsoft import sign_in_of
 from quorate_office.mail.providers import with_usual_limits
+from quorate_office.meetings.minutes_mail import minutes_for_members
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.operator_site import refuse_other_site
 from quorate_office.organisation.settings import Organisation, load_password
@@ -100,6 +101,7 @@ class MailOptions:
             codes=self.codes_file,
             password=password,
             run_command=command_output,
+            write_minutes=minutes_for_members,
         )
 
     def _names_other_host(self, stored: MailAccount) -> bool:

@@ -10,6 +10,7 @@ from functools import cache
 from pathlib import Path
 from typing import NamedTuple, Protocol
 
+from quorate_client import Client
 from quorate_client.errors import LocalError, QuorateError, local_error
 from quorate_common.address import is_local_url
 from quorate_common.messages import Message, message_of
@@ -33,7 +34,7 @@ from quorate_office.organisation.mail_account import MailAccount, parse_email
 from quorate_office.organisation.microsoft_account import SignIn
 from quorate_office.organisation.operator_site import operator_site
 from quorate_office.organisation.settings import Organisation, load_password
-from quorate_office.roll.credentials import CODES_FILE
+from quorate_office.roll.credentials import CODES_FILE, CodeList
 
 _PRACTICE_ACCOUNT = MailAccount(sender="practice@example.invalid")
 
@@ -67,6 +68,8 @@ class Carrier:
         password: the mail password, if not the stored one.
         run_command: returns the output of the account's token command. This library starts no
             processes itself; pass `quorate_common.commands.command_output`.
+        write_minutes: needed to send a meeting's minutes. Pass
+            `quorate_office.meetings.minutes_mail.minutes_for_members`.
         health: learns whether the account works.
     """
 
@@ -78,6 +81,7 @@ class Carrier:
         codes: Path | None = None,
         password: str | None = None,
         run_command: Callable[[str], str] | None = None,
+        write_minutes: Callable[[Client, CodeList, Organisation, str], bytes] | None = None,
         health: MailHealth | None = None,
     ) -> None:
         if organisation is None:
@@ -90,6 +94,7 @@ class Carrier:
         self.codes = codes or folder / CODES_FILE
         self._password = password
         self._run_command = run_command
+        self._write_minutes = write_minutes
         self._health = health or MailHealth()
 
     @property

@@ -41,6 +41,8 @@ class Mail(NamedTuple):
     html: str
     logo: str = ""
     """The MIME part that the HTML refers to, from `logo_part`."""
+    attachment: str = ""
+    """A MIME part from `page_part`."""
 
     @property
     def link(self) -> str:
@@ -83,6 +85,18 @@ def logo_part(file: Path) -> str:
     return "\r\n".join(lines)
 
 
+def page_part(page: bytes, file_name: str) -> str:
+    """Return an HTML page in UTF-8 as a MIME part to attach. `file_name` is no user's text."""
+    lines = (
+        "Content-Type: text/html; charset=utf-8",
+        "Content-Transfer-Encoding: base64",
+        f'Content-Disposition: attachment; filename="{file_name}"',
+        "",
+        *encodebytes(page).decode().splitlines(),
+    )
+    return "\r\n".join(lines)
+
+
 def encode(mail: Mail, sender: Sender, token: str, language: str) -> bytes:
     """Return a mail as it is sent. `mail.to` must come from `parse_email`.
 
@@ -91,6 +105,9 @@ def encode(mail: Mail, sender: Sender, token: str, language: str) -> bytes:
     html = _part("html", mail.html)
     if mail.logo:
         html = _multipart('related; type="text/html"', f"=_related_{token}", html, mail.logo)
+    body = _multipart("alternative", f"=_{token}", _part("plain", mail.text), html)
+    if mail.attachment:
+        body = _multipart("mixed", f"=_mixed_{token}", body, mail.attachment)
     lines = (
         f"From: {_from_header(sender)}",
         f"To: {mail.to}",
@@ -100,7 +117,7 @@ def encode(mail: Mail, sender: Sender, token: str, language: str) -> bytes:
         "Auto-Submitted: auto-generated",
         f"Content-Language: {mail.language or language}",
         "MIME-Version: 1.0",
-        _multipart("alternative", f"=_{token}", _part("plain", mail.text), html),
+        body,
         "",
     )
     return "\r\n".join(lines).encode()

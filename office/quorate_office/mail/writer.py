@@ -77,6 +77,7 @@ class Writer:
         letters: the voters as they were planned.
         sender: whom the mails come from.
         composer_in: returns the composer for a voter's own language, which may be "".
+        attachment: a MIME part for every mail.
     """
 
     def __init__(
@@ -85,11 +86,13 @@ class Writer:
         letters: Iterable[Letter],
         sender: Sender,
         composer_in: Callable[[str], Composer],
+        attachment: str = "",
     ) -> None:
         self._book = book
         self._letters = {letter.name: letter for letter in letters}
         self._sender = sender
         self._composer_in = composer_in
+        self._attachment = attachment
         self._written: dict[str, Written] = {}  # by token
         self._expires_at = 0.0
 
@@ -120,4 +123,5 @@ class Writer:
 
     def _compose(self, reader: _Reader) -> Mail:
         composer = self._composer_in(reader.language)
-        return composer.compose(reader.letter, reader.address, addressee=reader.addressee)
+        mail = composer.compose(reader.letter, reader.address, addressee=reader.addressee)
+        return mail._replace(attachment=self._attachment)

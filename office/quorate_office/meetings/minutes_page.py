@@ -6,7 +6,7 @@ The lists of attendance and proxies are an annex. The hashes are on a separate s
 
 from collections.abc import Sequence
 from datetime import tzinfo
-from enum import Enum, auto
+from enum import StrEnum
 from functools import cache
 from typing import NamedTuple
 
@@ -46,13 +46,13 @@ from quorate_office.meetings.weighting import describe_weighting, names_weights
 from quorate_office.votes.agenda_numbers import amended_number, vote_numbers
 
 
-class Document(Enum):
-    """What `write_minutes` writes."""
+class Document(StrEnum):
+    """What `write_minutes` writes. Each value is the name of its file."""
 
-    MINUTES = auto()
-    FOR_MEMBERS = auto()
+    MINUTES = "minutes"
+    FOR_MEMBERS = "for-members"
     """The minutes without their annex, which has each member's number, weight and times."""
-    FOR_AUDITORS = auto()
+    FOR_AUDITORS = "for-auditors"
 
 
 class _AgendaItem(NamedTuple):
@@ -146,7 +146,9 @@ class _Words:
             "cancellation": gettext("Cancellation"),
         }
         lines = list[tuple[str, str]]()
-        for mailing in summarise(self._minutes.mailings, self._zone):
+        # Minutes do not report their own sending, or each member's copy could differ.
+        rows = [row for row in self._minutes.mailings if row.kind in labels]
+        for mailing in summarise(rows, self._zone):
             sentences = [f"{self.moment(mailing.at_us)}."] if mailing.at_us else []
             if mailing.kind == "invitation" and self._minutes.facts.invitations:
                 lines.append((labels[mailing.kind], " ".join(sentences)))
@@ -174,7 +176,7 @@ def write_minutes(  # noqa: PLR0913 - how to write them
 
     Args:
         minutes: from `read_minutes`, in the same language.
-        document: the minutes, or their sheet for auditors.
+        document: the minutes, the members' copy of them, or their sheet for auditors.
         organisation: the body that met. Without it, the minutes have a line to fill in.
         language: one of `quorate_office.i18n.LANGUAGES`.
         zone: the time zone of the times. None is this machine's.

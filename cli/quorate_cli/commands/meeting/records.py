@@ -44,6 +44,9 @@ def minutes(  # noqa: PLR0913 - one argument per option
     name: MeetingArgument,
     *,
     to: Annotated[Path | None, file_option("--output", "Write the minutes to this file.")] = None,
+    for_members: Annotated[
+        bool, typer.Option("--for-members", help="Leave out the lists of attendance and proxies.")
+    ] = False,
     for_auditors: Annotated[
         bool, typer.Option("--for-auditors", help="Write the sheet with the rules and hashes.")
     ] = False,
@@ -83,6 +86,7 @@ def minutes(  # noqa: PLR0913 - one argument per option
 
     Example: quorate meeting minutes agm --chair "Ada Abel" --output minutes.html
     """
+    document = _choose_document(settings, for_members=for_members, for_auditors=for_auditors)
     folder = officer_folder(codes)
     organisation = Organisation.load(folder)
     tag = language.value if language else organisation.language
@@ -107,7 +111,7 @@ def minutes(  # noqa: PLR0913 - one argument per option
         time_zone = ZoneInfo(zone) if zone else organisation.zone
         page = write_minutes(
             content,
-            document=Document.FOR_AUDITORS if for_auditors else Document.MINUTES,
+            document=document,
             organisation=organisation.name,
             language=tag,
             zone=time_zone,
@@ -116,10 +120,18 @@ def minutes(  # noqa: PLR0913 - one argument per option
     if to is None:
         console.print_bytes(page)
         return
-    write_output(to, page, AUDITORS_SHEET if for_auditors and not settings.json else MINUTES)
+    write_output(to, page, AUDITORS_SHEET if for_auditors else MINUTES)
     console.print_note(f"written: {to}")
     if not (settings.json or for_auditors) and notes.CHAIR not in content.notes:
         console.print_note(_names_hint(content))
+
+
+def _choose_document(settings: Settings, *, for_members: bool, for_auditors: bool) -> Document:
+    if [for_members, for_auditors, settings.json].count(True) > 1:
+        raise typer.BadParameter("give only one of --for-members, --for-auditors and --json")
+    if for_members:
+        return Document.FOR_MEMBERS
+    return Document.FOR_AUDITORS if for_auditors else Document.MINUTES
 
 
 def _names_hint(content: Minutes) -> str:

@@ -25,6 +25,7 @@ from quorate_office.mail.health import MailHealth
 from quorate_office.mail.meeting_mail import find_topic, find_untold, find_untold_cancellations
 from quorate_office.mail.singles import SingleMail, read_single_mail
 from quorate_office.mail.untold import Untold
+from quorate_office.meetings.minutes_mail import minutes_for_members
 from quorate_office.organisation.settings import Organisation
 from quorate_office.votes.vote import Vote
 from quorate_web.desk.paging import PAGE_SIZE
@@ -61,7 +62,13 @@ def mailer_for(desk: DeskSite, groups: Sequence[str] = (), *, fallback_site: str
         zone = desk.fallback_zone
     settings = replace(organisation, site=site, time_zone=zone)
     health = desk.state.of(MailHealth)
-    return Mailer(desk.folder, settings, run_command=command_output, health=health)
+    return Mailer(
+        desk.folder,
+        settings,
+        run_command=command_output,
+        write_minutes=minutes_for_members,
+        health=health,
+    )
 
 
 def mailbox_warning(mailer: Mailer) -> MailboxWarning | None:

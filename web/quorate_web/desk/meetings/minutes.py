@@ -27,6 +27,8 @@ from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.form import Form
 from quorate_web.server.request import redirect
 
+_DOCUMENTS = {document.value: document for document in Document}
+
 
 @dataclass(frozen=True, kw_only=True)
 class NotesPage(MeetingFormPage):
@@ -50,9 +52,9 @@ class NotesPage(MeetingFormPage):
 
 @desk_page
 async def minutes(ctx: DeskContext) -> Response:
-    """Show the minutes so far, or with `auditors` that sheet, as a document to print or save."""
+    """Show the minutes so far, or the `document` that goes with them, to print or to save."""
     name = meeting_name(ctx)
-    is_for_auditors = bool(ctx.query("auditors"))
+    document = _DOCUMENTS.get(ctx.query("document"), Document.MINUTES)
     language = ctx.document_language
 
     def read(client: Client) -> Minutes:
@@ -69,35 +71,33 @@ async def minutes(ctx: DeskContext) -> Response:
     is_download = bool(ctx.query("download"))
     page = write_minutes(
         content,
-        document=Document.FOR_AUDITORS if is_for_auditors else Document.MINUTES,
+        document=document,
         organisation=ctx.desk.organisation.name,
         language=language,
         zone=ZoneInfo(ctx.zone),
-        links=() if is_download else _links(ctx, content.meeting, is_for_auditors=is_for_auditors),
+        links=() if is_download else _links(ctx, content.meeting, document),
         conventions=ctx.desk.organisation.conventions,
     )
     response = document_response(page)
     if is_download:
-        file_name = "for-auditors.html" if is_for_auditors else "minutes.html"
-        response.headers["Content-Disposition"] = f'attachment; filename="{file_name}"'
+        response.headers["Content-Disposition"] = f'attachment; filename="{document}.html"'
     return response
 
 
-def _links(ctx: DeskContext, meeting: Meeting, *, is_for_auditors: bool) -> list[tuple[str, str]]:
+def _links(ctx: DeskContext, meeting: Meeting, document: Document) -> list[tuple[str, str]]:
     """Return the texts and addresses of the bar above a document."""
     gettext = ctx.gettext
     query = urlencode({"name": meeting.name})
     chosen = f"&language={ctx.document_language}" if ctx.chosen_language else ""
     minutes_url = f"/meeting/minutes?{query}{chosen}"
-    sheet_url = f"{minutes_url}&auditors=yes"
-    if is_for_auditors:
+    if document is not Document.MINUTES:
         return [
             (gettext("Show the minutes"), minutes_url),
-            (gettext("Save as a file"), f"{sheet_url}&download=yes"),
+            (gettext("Save as a file"), f"{minutes_url}&document={document}&download=yes"),
         ]
     links = [
         (gettext("Save as a file"), f"{minutes_url}&download=yes"),
-        (gettext("Sheet for auditors"), sheet_url),
+        (gettext("Sheet for auditors"), f"{minutes_url}&document={Document.FOR_AUDITORS}"),
     ]
     if meeting.is_attendance_deleted:
         return links
