@@ -6,6 +6,7 @@ from pathlib import Path
 
 from quorate_client import Client, Meeting, MeetingState, MeetingVote
 from quorate_common.messages import Message
+from quorate_office.elections.candidacies import meeting_candidacy_warnings
 from quorate_office.meetings import exclusions, weighting
 from quorate_office.meetings.meeting_key import is_kept, lacks_backup, needs_key
 from quorate_office.meetings.members import MeetingMembers
@@ -81,7 +82,10 @@ def read_chair_overview(
         takes_nominations=takes_nominations,
         has_call=takes_nominations and find_call(folder, meeting.name) is not None,
         nomination_warnings={
-            vote.name: vote_warnings(client, folder, meeting, vote)
+            vote.name: [
+                *vote_warnings(client, folder, meeting, vote),
+                *meeting_candidacy_warnings(meeting, vote.name),
+            ]
             for vote in meeting.votes
             if is_unopened(vote)
         },
