@@ -26,8 +26,11 @@ from quorate_cli.output.meetings import (
     states_of,
 )
 from quorate_client import Client
-from quorate_office.letters.mailing import LetterElection
+from quorate_office.i18n import SOURCE_LANGUAGE
+from quorate_office.letters.enclosures import enclosures_for
+from quorate_office.letters.wording import Wording
 from quorate_office.meetings import door
+from quorate_office.meetings.advance_codes import notice_for
 from quorate_office.meetings.members import is_guest
 from quorate_office.meetings.minutes import read_attendance
 
@@ -195,7 +198,7 @@ def link(
     url: UrlOption = None,
     codes: CodesOption = None,
 ) -> None:
-    """Print a member's personal link to the meeting.
+    """Print a member's personal link to the meeting, and to each election that is open in advance.
 
     For the registrar. Anybody who has the link can vote in the member's place. To send everybody
     theirs, use `quorate mail invite MEETING` or `quorate letters --election MEETING`.
@@ -208,9 +211,11 @@ def link(
         letter = door.valid_letter(directory, meeting, member)
         if proxies := door.describe_proxies(directory, name, member.number):
             console.print_note(f"{member.display_name}: {proxies}")
-        invitation = LetterElection.of_meeting(name, meeting.terms)
-    address = organisation_of(codes, url).mailing(invitation).link(letter)
-    if settings.json:
-        console.print_json({"meeting": name, "member": member_json(member), "link": address})
-    else:
-        console.print_line(address)
+        invitation = notice_for(directory, meeting, member, letter.name)
+    mailing = organisation_of(codes, url).mailing(invitation)
+    address = mailing.link(letter)
+    enclosures = enclosures_for(mailing, Wording(SOURCE_LANGUAGE), letter)
+    links = {enclosure.item.number: enclosure.link or None for enclosure in enclosures}
+    document = {"meeting": name, "member": member_json(member), "link": address}
+    lines = [f"item {number}: {link or 'not among its voters'}" for number, link in links.items()]
+    console.print_result({**document, "item_links": links}, address, *lines, as_json=settings.json)
