@@ -237,7 +237,8 @@ def read_minutes(  # noqa: PLR0913 - some only choose the wording
     namesakes = read_namesakes(client, folder, meeting)
     names = distinct_names(attendance, namesakes)
     reader = _VoteReader(client, folder, meeting, names, language, region, login_ids)
-    records = [reader.read(number, vote) for number, vote in enumerate(meeting.votes, 1)]
+    with_questions = [item for item in meeting.agenda if item.draft.questions]
+    records = [reader.read(number, vote) for number, vote in enumerate(with_questions, 1)]
     labels = vote_numbers(meeting)
     instructed = instructed_ballots(client, folder, meeting)
     log = client.read_audit_log()
@@ -283,18 +284,18 @@ class _VoteReader:
         excluded = sorted(self._name(member) for member in vote.draft.excluded)
         record = VoteRecord(number, vote, tuple(excluded))
         if vote.state == VoteState.ANNULLED:
-            annulment = read_annulment(vote.draft.title, self.client.get_results(vote.name))
+            annulment = read_annulment(vote.draft.title, self.client.get_results(vote.election))
             return record._replace(annulment=annulment)
         if vote.state != VoteState.PUBLISHED:
             return record
         publication = find_publication(
-            self.client, vote.name, language=self.language, region=self.region
+            self.client, vote.election, language=self.language, region=self.region
         )
         if publication is None:
             return record
         record = record._replace(publication=with_later_rounds(self.client, publication))
         if vote.paper_ballots:
-            election = self.client.get_election(vote.name)
+            election = self.client.get_election(vote.election)
             record = record._replace(tellers=tellers_of(self.folder, election))
         if vote.draft.roll_call and not vote.deleted:
             record = record._replace(roll_call=self._read_roll_call(vote))
@@ -389,8 +390,8 @@ def distinct_names(attendance: Sequence[Attendee], former: Collection[int]) -> d
 
 def named_officers(client: Client, meeting: Meeting, log: AuditLog) -> list[AuditLogEntry]:
     """Return one row for each named officer who acted on the meeting or on one of its votes."""
-    names = {meeting.name, *(vote.name for vote in meeting.votes)}
-    if any(vote.draft.secret for vote in meeting.votes):
+    names = {meeting.name, *(vote.election for vote in meeting.agenda)}
+    if any(vote.draft.secret for vote in meeting.agenda):
         log = with_election_names(log, sealed_names(client.list_elections(past_decisions=False)))
     rows = dict[str, AuditLogEntry]()
     for row in log.actions:

@@ -213,7 +213,7 @@ def write_minutes(  # noqa: PLR0913 - how to write them
             agenda=_agenda(minutes, report),
             attended=[attendee for attendee in came if not is_guest(attendee.member)],
             counted_by={
-                vote.name: describe_weighting(meeting, vote, gettext) for vote in meeting.votes
+                vote.name: describe_weighting(meeting, vote, gettext) for vote in meeting.agenda
             },
             first_presence=first_vote.presence if first_vote else None,
             fingerprint=LetterElection.of_meeting(meeting.name, terms).e,
@@ -267,8 +267,9 @@ def _agenda(minutes: Minutes, report: Report) -> list[_AgendaItem]:
     ]
     numbers = vote_numbers(minutes.meeting)
     for place, item in minutes.meeting.without_vote:
-        record = VoteRecord(0, item, label=numbers[item.name])
-        items.insert(place - 1, _AgendaItem(record, results=()))
+        if not item.draft.questions:  # any other has opened in advance, and is among the votes
+            record = VoteRecord(0, item, label=numbers[item.name])
+            items.insert(place - 1, _AgendaItem(record, results=()))
     return items
 
 

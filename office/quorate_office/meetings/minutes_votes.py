@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from quorate_client import MeetingVote, VoteState
 from quorate_counting.display import isolated
 from quorate_counting.publishing.sentences import Translate, display_names, join_names
+from quorate_office.meetings.advance_minutes import describe_advance
 from quorate_office.meetings.minutes import NamedBallot, VoteRecord
 from quorate_office.results.answer_lines import AnswerLine, answer_line
 from quorate_office.results.login_ids import describe_login_id
@@ -21,6 +22,8 @@ def describe_taking(
 
     `before` is the vote above it in the agenda.
     """
+    if record.vote.has_own_election:
+        return describe_advance(record.vote, clock, gettext)
     if record.vote.hands_us:
         return _describe_hands(record, before, clock, gettext)
     return _describe_ballots(record, clock, gettext)
