@@ -1,12 +1,13 @@
 """The files that commands write for their users: exports, copies and downloads.
 
-Rule 1: such a file replaces only an empty file, or one of its own kind. So a mistyped name costs
-        nobody their codes, their key or their member list. A kind is recognised by the content.
-Rule 2: a file without a kind replaces nothing else, since it holds a secret or is made to be
-        edited.
-Rule 3: only its owner can read it. Nearly all of them name members, or say how a vote went.
+Rule 1: such a file replaces only an empty file, or one of the same kind, as an export replaces an
+        earlier export. The kind is recognised by the content. So a mistyped name cannot overwrite
+        the codes, a key or the member list.
+Rule 2: a file that holds a secret, or that the user will edit, is given no kind. It therefore
+        replaces only an empty file.
+Rule 3: only its owner can read the file, since nearly all name members, or say how a vote went.
 
-A pipe or a device takes any file.
+Any of them may be written to a pipe or a device.
 """
 
 import errno
