@@ -49,6 +49,7 @@ _PANELS: Mapping[str, Sequence[Callable[..., None]]] = {
         chair.result,
         chair.runoff,
         chair.repeat,
+        chair.fill_seat,
         chair.annul,
         chair.end,
     ),
