@@ -13,7 +13,8 @@ from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.printed_papers import are_papers_current
 from quorate_office.meetings.proxy_requests import count_outdated, count_waiting, standing_requests
 from quorate_office.meetings.votes import is_unopened
-from quorate_office.nominations.checks import meeting_questions, vote_warnings
+from quorate_office.nominations.checks import vote_warnings
+from quorate_office.nominations.offices import meeting_questions
 from quorate_office.nominations.records import find_call
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
