@@ -28,6 +28,7 @@ app = GroupTable(
         "casting-vote": Subcommand("decisions", "casting_vote"),
         "write-ins": Subcommand("write_ins", "write_ins"),
         "runoff": Subcommand("decisions", "runoff"),
+        "fill-seat": Subcommand("seats", "fill_seat"),
         "annul": Subcommand("manage", "annul"),
         "delete": Subcommand("deleting", "delete"),
         "retention": Subcommand("deleting", "retention"),
