@@ -19,6 +19,7 @@ _SAMPLE_ROWS = 200
 _NAME = Headings("<member_headings.name>|<import.name>")
 _FIRST_NAME = Headings("<member_headings.first_name>|<import.first_name>")
 _LAST_NAME = Headings("<member_headings.last_name>|<import.last_name>")
+_DISTRICT = Headings("<member_headings.district>")
 
 Cells = Sequence[str]
 
@@ -80,6 +81,9 @@ def suggest_columns(header: Row, rows: Sequence[Row], columns: Columns) -> Colum
     for field, (headings, fits) in _OTHER_FIELDS.items():
         if field not in columns and (places := take_column(headings, fits)):
             suggested[field] = places
+    has_group = "group" in columns or "group" in suggested
+    if not has_group and (places := take_column(_DISTRICT, _are_anything)):
+        suggested["group"] = places
     return suggested
 
 

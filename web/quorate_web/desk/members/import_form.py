@@ -125,11 +125,11 @@ class UploadedList:
             "chosen": ["yes"],
             "sheet": [inspection.overview.sheet],
             "group": [_proposed_group(groups)],
-            "column-group": [inspection.overview.column_with(groups)],
+            "column-group": [""],
             # A browser sends no unticked boxes, so a submitted form may lack this field.
             "keep": [] if self.has_chosen_columns else _proposed_boxes(inspection),
         }
-        fields |= _proposed_columns(desk, inspection)
+        fields |= _proposed_columns(desk, inspection, groups)
         if not self.has_chosen_columns:
             for offer in inspection.dates:
                 fields |= offer.proposed_fields(inspection.last_import.filters)
@@ -219,13 +219,18 @@ def _proposed_group(groups: Sequence[str]) -> str:
     return groups[0] if len(groups) == 1 else ""
 
 
-def _proposed_columns(desk: DeskSite, inspection: Inspection) -> dict[str, list[str]]:
+def _proposed_columns(
+    desk: DeskSite, inspection: Inspection, groups: Sequence[str]
+) -> dict[str, list[str]]:
     """Return the form's fields for columns. The last import's choice goes before any guess."""
     overview, last_import, _ = inspection
     titles_by_field = dict(overview.fields)
     # A list that was imported before is read as it was then.
     if not is_familiar(desk.codes(), overview):
         titles_by_field.update(overview.suggested)
+    # The members' present groups say more than a heading such as "District".
+    if "group" not in overview.fields and (title := overview.column_with(groups)):
+        titles_by_field["group"] = [title]
     titles_by_field.update(last_import.columns(overview))
 
     fields = dict[str, list[str]]()
