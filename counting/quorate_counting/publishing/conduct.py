@@ -22,7 +22,11 @@ from quorate_counting.publishing.desk_facts import DeskFacts, Invitations
 from quorate_counting.publishing.parts import Part, Phrasing, count_members, merge_sentences
 from quorate_counting.publishing.publication import Corrections, PaperCount, Publication
 from quorate_counting.publishing.sentences import Translate, decimal
-from quorate_counting.publishing.turnout import describe_all_voted, describe_paper
+from quorate_counting.publishing.turnout import (
+    describe_all_voted,
+    describe_paper,
+    describe_withheld,
+)
 from quorate_counting.rules import Headcount
 
 _NEVER_COUNTED = frozenset({NoCount.NO_DESK, NoCount.OWN_COMPUTER})
@@ -232,6 +236,8 @@ def _describe_events(publication: Publication, phrasing: Phrasing) -> Iterator[s
     if publication.all_voted:
         yield describe_all_voted(publication, phrasing.gettext)
     yield from publication.irregularities
+    if weights := publication.withheld_weights:
+        yield describe_withheld(weights, publication.definition.weight_unit, phrasing.gettext)
 
 
 def _describe_secrecy(publication: Publication) -> Iterator[str]:

@@ -134,6 +134,7 @@ class Publication:
         earlier_round: the round whose run-off this is, if that was looked up.
         later_rounds: its run-offs so far, if they were looked up.
         result_page: the address at which links to those rounds point, if there is one.
+        withheld_weights: the weights whose ballots stay unopened, if a count by weight has any.
         all_voted: it closed at `closed_us` because all had voted.
     """
 
@@ -158,6 +159,7 @@ class Publication:
     later_rounds: tuple[OtherRound, ...] = ()
     result_page: str = ""
     all_voted: bool = False
+    withheld_weights: tuple[int, ...] = ()
 
     @classmethod
     def read(  # noqa: PLR0913 - the optional facts are keywords
@@ -265,8 +267,13 @@ class Publication:
 
     @property
     def irregularities(self) -> tuple[str, ...]:
-        """The sentences of `about_sealed` on ballots that did not count."""
-        return self.about_sealed[2:-1] if self.finality else self.about_sealed[2:]
+        """The sentences of `about_sealed` on ballots that did not count.
+
+        The last one is left out if it is on `withheld_weights`. Each document words those itself,
+        with its organisation's word for shares.
+        """
+        sentences = self.about_sealed[2:-1] if self.finality else self.about_sealed[2:]
+        return sentences[:-1] if self.withheld_weights else sentences
 
     @property
     def has_had_runoff(self) -> bool:

@@ -1,6 +1,6 @@
 """The wording of an election's turnout, and of how its votes were given."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from quorate_counting.publishing.percentages import percentage
 from quorate_counting.publishing.publication import PaperCount, Publication
@@ -77,6 +77,15 @@ def describe_all_voted(publication: Publication, gettext: Translate) -> str:
     if publication.definition.recusal:
         return gettext("Voting closed when the last director without a conflict had voted.")
     return gettext("Voting closed when everybody had voted.")
+
+
+def describe_withheld(weights: Sequence[int], unit: str, gettext: Translate) -> str:
+    """Return that the secret ballots with these weights stay unopened."""
+    written = [format_weight(weight, unit, gettext) for weight in weights]
+    has_commas = any("," in weight for weight in written)
+    separator = "; " if unit or has_commas else ", "
+    sentence = gettext("So few ballots had weight {} that they stay unopened, and don't count.")
+    return sentence.format(separator.join(written))
 
 
 def describe_paper(paper: PaperCount, gettext: Translate = untranslated) -> Iterator[str]:

@@ -15,6 +15,7 @@ REPLACED_TEXTS = {
         ("Their shares"),
         ("Their weight"),
         ("Shares"),
+        ("Number of votes"),
     ],
     _("{shares}."): [("Your weight.")],
     _("{shares}: {0}"): [("weight {}"), ("{} shares"), ("weight %(weight)s"), ("share %(share)s")],

@@ -21,9 +21,9 @@ from quorate_counting.publishing.publication import Corrections, Finality, Publi
 from quorate_counting.publishing.sentences import (
     Translate,
     decimal,
-    format_weight,
     untranslated,
 )
+from quorate_counting.publishing.turnout import describe_withheld
 from quorate_counting.rules import Headcount
 from quorate_proto.v1.election_pb2 import Election
 from quorate_record.formats.definition import needs_weights
@@ -125,7 +125,18 @@ def read_publication(
         corrections=_read_corrections(election),
         heading=election.title if election.meeting else "",
         all_voted=election.all_voted,
+        withheld_weights=_read_withheld(publication, sealed) if sealed and sentences else (),
     )
+
+
+def _read_withheld(publication: Publication, sealed: SealedElection) -> tuple[int, ...]:
+    """Return `Publication.withheld_weights`. Most outcomes need not be parsed again for it."""
+    from quorate_record.formats.tally import Outcome  # noqa: PLC0415 - plain results never need it
+
+    has_withheld = any(result.withheld for result in publication.results)
+    if not has_withheld or not needs_weights(sealed.definition.questions):
+        return ()
+    return Outcome.read(sealed.response.outcome).withheld
 
 
 def _read_corrections(election: Election) -> Corrections:
@@ -234,8 +245,4 @@ def describe_irregularities(
         yield translate("So few ballots were cast that they stay unopened, and don't count.")
     elif outcome.withheld:
         unit = definition.weight_unit if needs_weights(definition.questions) else ""
-        weights = [format_weight(weight, unit, translate) for weight in outcome.withheld]
-        has_commas = any("," in weight for weight in weights)
-        separator = "; " if unit or has_commas else ", "
-        few = translate("So few ballots had weight {} that they stay unopened, and don't count.")
-        yield few.format(separator.join(weights))
+        yield describe_withheld(outcome.withheld, unit, translate)
