@@ -29,6 +29,8 @@ from quorate_client import (
 from quorate_client.files.io import read_file_or_pipe
 from quorate_counting.display import quoted
 from quorate_counting.shares import WeightUnit
+from quorate_office.organisation.own_word import propose_word
+from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_import import ListOptions
@@ -351,6 +353,15 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
         if not dry_run:
             applied = _apply(client, code_list, preview, shows_progress=not settings.json)
     output.print_import(preview, applied, codes, as_json=settings.json)
+    _propose_word(preview, codes, as_json=settings.json)
+
+
+def _propose_word(preview: Preview, codes: Path | None, *, as_json: bool) -> None:
+    """Name the command that sets the list's own word. A script's mail stays as it is."""
+    if codes is None or as_json or not preview.has_weights:
+        return
+    if word := propose_word(Organisation.load(codes.parent), preview):
+        output.print_proposed_word(word, codes.parent)
 
 
 def _apply(

@@ -1,6 +1,7 @@
 """Output of `quorate roll import`: the differences between a file and the roll."""
 
 from collections.abc import Iterator, Mapping, Sequence
+from pathlib import Path
 
 from quorate_cli.output import console
 from quorate_cli.output.codes import print_renewals
@@ -63,6 +64,17 @@ def print_readings(preview: Preview) -> None:
         console.print_note(
             "note: an ignored value leaves nobody out; to do that, add --where 'COLUMN!=VALUE'"
         )
+
+
+def print_proposed_word(word: str, folder: Path) -> None:
+    """Print the command that makes a list's own word the organisation's."""
+    options = [f"--folder={folder}"] if folder != Path() else []
+    command = console.command_line(
+        "quorate", "organisation", "set", f"--shares-word={word}", *options
+    )
+    console.print_note(
+        f'note: so that ballots and mail say {quoted(word)}, not "weight": {command}'
+    )
 
 
 def print_findings(plan: Plan) -> None:
@@ -157,6 +169,9 @@ def print_import(preview: Preview, done: int | None, codes: object, *, as_json: 
     lines.append(_totals_line(preview))
     if preview.shares.unit and "weight" in plan.columns:
         lines.append(_shares_line(preview))
+    elif preview.has_weights:
+        heading = plan.columns["weight"][0]
+        lines.append(f"total of {quoted(heading)}: {preview.total_weight:,} in the file")
     if done is None:
         lines.append("nothing was done")
     else:
@@ -224,6 +239,8 @@ def _import_json(preview: Preview, recoded: list[str], done: int) -> dict[str, o
         document["other_language"] = [entry.name for _, entry in plan.other_language]
     if unit := preview.shares.unit:
         document |= {"weight_unit": unit.text, "total_weight": preview.total_weight}
+    elif preview.has_weights:
+        document["total_weight"] = preview.total_weight
     return document
 
 

@@ -169,6 +169,12 @@ class Preview:
         return self.shares.unit != self.former_shares.unit or self.former_shares.is_changing
 
     @property
+    def has_weights(self) -> bool:
+        """Whether the file has a column of weights that gives anybody more than one vote."""
+        has_several_votes = any(entry.weight > 1 for entry in (*self.plan.new, *self.plan.known))
+        return "weight" in self.plan.columns and (has_several_votes or bool(self.shares.unit))
+
+    @property
     def risks_second_ballot(self) -> bool:
         """Whether a new name may be that of a member who can vote now. Ask the officer."""
         return bool(self._maybe_voting)

@@ -17,6 +17,8 @@ from quorate_client import Client, LocalError
 from quorate_common.memory import return_freed_memory
 from quorate_common.messages import Message
 from quorate_counting.formats.readings import Reading
+from quorate_office.i18n.shares_word import MAX_WORD_CHARS
+from quorate_office.organisation.own_word import propose_word
 from quorate_office.roll import importing
 from quorate_office.roll.accounts import has_accounts
 from quorate_office.roll.columns import HeaderError
@@ -147,6 +149,9 @@ class PlanPage(Page):
     asks_removal: bool
     """Whether the officer must say what becomes of the members who are not in the list."""
     frozen_until: datetime | None
+    proposed_word: str
+    """The list's own word for shares, if the organisation has none and the officer may set it."""
+    max_word_chars: int = MAX_WORD_CHARS
     key: str
     """The key with which the form starts this preview. It is empty if it cannot be started."""
     max_shown: int = MAX_SHOWN
@@ -283,6 +288,8 @@ async def _show_plan(ctx: DeskContext, file: UploadedList, preview: importing.Pr
         officer_import(ctx).previews[key] = preview
     if not preview.has_work and not preview.refusal:
         await asyncio.to_thread(_remember_decision, ctx.desk, file, preview)
+    organisation = ctx.desk.organisation
+    may_set_word = ctx.may("/settings", "POST")
     page = PlanPage(
         file_name=file.name,
         preview=preview,
@@ -291,6 +298,7 @@ async def _show_plan(ctx: DeskContext, file: UploadedList, preview: importing.Pr
         readings=worth_showing(preview.readings),
         asks_removal=asks_removal,
         frozen_until=freeze_end,
+        proposed_word=propose_word(organisation, preview) if may_set_word else "",
         key=key,
     )
     return ctx.render_page(page, 422 if preview.plan.wrong else 200)

@@ -7,10 +7,13 @@ The desk keeps each officer's upload until it is imported, so they can go back a
 import asyncio
 from collections.abc import Callable
 from dataclasses import dataclass, replace
+from functools import partial
 
 from starlette.responses import Response
 
+from quorate_office.i18n.shares_word import tidy_word
 from quorate_office.jobs.roll_import import ImportJob
+from quorate_office.organisation.settings import change_settings
 from quorate_office.roll import importing
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.inspection import exceeds_hosted_limits
@@ -65,6 +68,7 @@ class StartForm:
     keeps_absent: bool
     replaces_missing_codes: bool
     keeps_codes: bool
+    shares_word: str
 
     @property
     def has_answered_removal(self) -> bool:
@@ -81,6 +85,7 @@ def parse_start_form(form: Form) -> StartForm:
         keeps_absent=form.value("absent") == "keep",
         replaces_missing_codes=form.is_set("replace-missing"),
         keeps_codes=form.is_set("keep-codes"),
+        shares_word=tidy_word(form.value("shares_word")),
     )
 
 
@@ -180,6 +185,10 @@ async def start_import(ctx: DeskContext) -> Response:
             lazy("Nothing was done. Go back, and choose whether to remove them."),
             status=422,
         )
+    if previewed and form.shares_word and ctx.may("/settings", "POST"):
+        # First, so that a word which is refused leaves the list unimported.
+        change = partial(replace, shares_word=form.shares_word)
+        await asyncio.to_thread(change_settings, ctx.desk.folder, change)
     other_preview = await _add_removals(ctx, form)
     if other_preview is not None:
         return other_preview
