@@ -39,7 +39,10 @@ def _board(world):
 
 
 def decide_by_mail(world, choose):
-    """Ask the board, let all or all but one vote, and compare the outcome with the rule."""
+    """Ask the board, let all or all but one vote, and compare the outcome with the rule.
+
+    Sometimes one director is left out.
+    """
     directors = {director.email: director for director in _board(world)}
     if not directors or not all(map(world.post.reaches, directors.values())):
         raise NothingToDoError
@@ -47,16 +50,26 @@ def decide_by_mail(world, choose):
     wording = f"We buy {next(world.serial)} boats."
     ends = world.now + timedelta(hours=4)
     secretary = Secretary(world)
-    secretary.propose(wording, rule=rule, ends=f"{ends:%Y-%m-%dT%H:%M}")
+    fields = {"rule": rule, "ends": f"{ends:%Y-%m-%dT%H:%M}"}
+    left_out = []
+    if len(directors) > 2 and choose.chance("one has a conflict"):
+        left_out = [choose.pick("left out", sorted(directors))]
+        fields["left_out"] = world.entry(directors[left_out[0]])["login_id"]
+        fields["reason"] = "They sell boats."
+    secretary.propose(wording, **fields)
     name = secretary.confirm_decision()
     world.decisions.add(name)
 
     invitations = dict(secretary.await_mail(len(directors)))
     assert invitations.keys() == directors.keys()
-    voters = choose.shuffled("order", directors)
+    for address in left_out:
+        assert "code=" not in text_of(invitations[address]), "a director who is left out can vote"
+    voters = choose.shuffled("order", [address for address in directors if address not in left_out])
     silent = [voters.pop()] if choose.chance("one is silent") else []
     answers = [YES if choose.chance(f"yes/{address}", 0.8) else NO for address in voters]
     world.log(f"{wording} needs {rule!r}: the answers are {answers}, and {len(silent)} is silent")
+    if left_out:
+        world.log(f"{directors[left_out[0]]} is left out")
     for address, answer in zip(voters, answers, strict=True):
         assert wording in text_of(invitations[address])
         secretary.answer(name, invitations[address], answer)
@@ -69,13 +82,13 @@ def decide_by_mail(world, choose):
     result = json.loads(world.installation.run("election", "result", name, "--format=json"))
     [question] = result["result"]["questions"]
     is_adopted = question["decision"] == "adopted"
-    assert is_adopted == _passes(rule, answers, len(directors)), question
+    assert is_adopted == _passes(rule, answers, len(directors), len(left_out)), question
 
 
-def _passes(rule, answers, directors):
+def _passes(rule, answers, directors, left_out):
     yes_votes = answers.count(YES)
     if rule == "voting":
         return yes_votes > answers.count(NO)
     if rule == "all":
         return 2 * yes_votes > directors
-    return yes_votes == directors
+    return yes_votes == directors - left_out
