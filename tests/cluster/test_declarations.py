@@ -159,7 +159,8 @@ def test_only_district_with_a_contest_votes_and_the_other_is_mailed(club, name, 
     if sealed == "no":
         club.officer.press("Open the election", {"sure": "yes"})
     else:
-        club.officer.press("Save the spare and open", club.confirmed("/secret/backup"))
+        form = {"file": f"{name}.toml", **club.confirmed("/secret/backup")}
+        club.ada.post("/secret/backup", data=form).raise_for_status()
         club.officer.open(f"/secret?file={name}.toml")
         club.officer.press("Open the election")
     eventually(lambda: name in [vote.name for vote in club.client.list_elections()], "it opens")
@@ -272,9 +273,11 @@ def test_nominee_of_another_district_needs_the_officers_confirmation(club, name)
 
 @extended
 def test_erasing_an_unopposed_winner_ends_the_declaration(club, name):
+    newcomer = "Fay Fox"  # the others can vote in elections that are still open
+    club.import_list(f"{newcomer},fay@example.org,members,")
     club.save_draft(name)
-    draft_url = contest_the_chair(club, treasurer=EVE)
-    Eraser(club.client, [club.folder], [club.codes.path]).erase(EVE)
+    draft_url = contest_the_chair(club, treasurer=newcomer)
+    Eraser(club.client, [club.folder], [club.codes.path]).erase(newcomer, wait_s=None)
     assert "have changed since it was declared" in club.officer.open(draft_url)
     club.show_list()
-    assert EVE not in club.officer.press("Take back the declaration")
+    assert newcomer not in club.officer.press("Take back the declaration")
