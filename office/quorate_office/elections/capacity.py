@@ -17,7 +17,6 @@ from quorate_office.elections.candidacies import candidacy_warnings
 from quorate_office.mail.packing import room_to_gain
 from quorate_office.mail.queue import MailQueue
 from quorate_office.nominations.checks import draft_warnings
-from quorate_office.nominations.records import Source, SourceKind
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import codes_in
@@ -135,8 +134,7 @@ def setup_warnings(
     written, _ = setup.election()
     voters = named_members(client, setup, written)
     warnings = capacity_warnings(client, folder, written.definition, is_sealed=True, voters=voters)
-    source = Source(SourceKind.FILE, setup.file.name)
-    warnings += draft_warnings(client, folder, source, written.definition.questions)
+    warnings += draft_warnings(client, folder, setup.source, written)
     if preview and not preview.key_holder:
         warnings += opening_warnings(preview)
     return warnings

@@ -7,6 +7,7 @@ So is that of a set; see `set_drafts.py`.
 """
 
 from collections.abc import Collection, Sequence
+from contextlib import ExitStack, suppress
 from pathlib import Path
 from secrets import token_bytes
 from typing import NamedTuple
@@ -17,6 +18,7 @@ from quorate_client import (
     Client,
     LocalError,
     NotFound,
+    QuorateError,
     WrittenElection,
     validation,
 )
@@ -36,6 +38,7 @@ from quorate_office.election_toml import (
 from quorate_office.election_toml.sizes import fit_statements
 from quorate_office.elections.refusals import EndPassedError
 from quorate_office.nominations.checks import require_nominees
+from quorate_office.nominations.declarations import Opening, keep_outcomes, plan_opening
 from quorate_office.nominations.records import Source, SourceKind, forget_call
 from quorate_office.refusal import Refused
 from quorate_office.results.code_count import begin_count
@@ -85,12 +88,22 @@ def settled_draft(client: Client, folder: Path, draft: Draft) -> Draft:
     """Return a stored draft as it would open. One of an older version gets today's defaults."""
     if not draft.name:
         return draft
-    written = terms.settle(client, folder, terms.of_draft(draft.name, definition_of(draft)))
+    definition = _plan_opening(client, folder, draft).written.definition
     settled = Draft()
     settled.CopyFrom(draft)
-    settled.definition = to_json(written.definition.as_json())
-    settled.definition_hash = hash_of(written.definition)
+    settled.definition = to_json(definition.as_json())
+    settled.definition_hash = hash_of(definition)
     return settled
+
+
+def editable_draft(client: Client, folder: Path, draft: Draft) -> WrittenElection:
+    """Like `settled_draft`, but with the questions that are declared without a vote."""
+    return terms.settle(client, folder, terms.of_draft(draft.name, definition_of(draft)))
+
+
+def _plan_opening(client: Client, folder: Path, draft: Draft) -> Opening:
+    source = Source(SourceKind.DRAFT, draft.name)
+    return plan_opening(folder, source, editable_draft(client, folder, draft))
 
 
 def require_free_name(client: Client, name: str) -> None:
@@ -239,21 +252,53 @@ def announce(  # noqa: PLR0913 - a draft, and what its electorate needs
     named voters, so `seen_voters` has the login ids that the officer has seen. A decision is that
     of `committee`, or else of the only one that has exactly its voters. Raises LocalError.
     """
+    folder = _folder_of(codes)
     stored = draft_or_empty(client, name)
-    if stored.name:
-        draft = settled_draft(client, _folder_of(codes), stored)
-        if draft.definition_hash != seen:
-            return ActionResult(ActionOutcome.DRAFT_CHANGED)
-        definition = definition_of(draft)
-        require_true_candidates(definition.questions, definition.title)
-        _require_groups(client, _folder_of(codes), definition)
-        source = Source(SourceKind.DRAFT, name)
-        require_nominees(client, _folder_of(codes), source, definition.questions)
-        require_weighting(client, _folder_of(codes), definition)
-        if share_settings(codes).is_changing and definition.uses_weights:
-            settled_unit(codes)  # raises while the unit of the members' shares is being changed
-        if draft != stored:  # if this is refused, so is the announcement below
-            client.put_draft(name, definition, replaces=stored.definition_hash)
+    with ExitStack() as afterwards:
+        if stored.name:
+            opening = _plan_opening(client, folder, stored)
+            definition = opening.written.definition
+            if hash_of(definition) != seen:
+                return ActionResult(ActionOutcome.DRAFT_CHANGED)
+            _require_ready(client, codes, opening.written)
+            keep_outcomes(folder, opening, seen)
+            if seen != stored.definition_hash:  # if this is refused, so is the announcement
+                client.put_draft(name, definition, replaces=stored.definition_hash)
+                if opening.outcomes:
+                    afterwards.callback(_put_back, client, stored, seen)
+        return _announce_stored(
+            client, name, seen, action_id, codes, progress, seen_voters, committee
+        )
+
+
+def _require_ready(client: Client, codes: CodeList | None, written: WrittenElection) -> None:
+    folder = _folder_of(codes)
+    definition = written.definition
+    require_true_candidates(definition.questions, definition.title)
+    _require_groups(client, folder, definition)
+    require_nominees(client, folder, Source(SourceKind.DRAFT, written.name), written)
+    require_weighting(client, folder, definition)
+    if share_settings(codes).is_changing and definition.uses_weights:
+        settled_unit(codes)  # raises while the unit of the members' shares is being changed
+
+
+def _put_back(client: Client, stored: Draft, unannounced: bytes) -> None:
+    """Give a draft its declared questions again, if its announcement has failed."""
+    with suppress(QuorateError):  # the declarations also hold without their questions
+        if draft_or_empty(client, stored.name).definition_hash == unannounced:
+            client.put_draft(stored.name, definition_of(stored), replaces=unannounced)
+
+
+def _announce_stored(  # noqa: PLR0913, PLR0917 - as `announce`
+    client: Client,
+    name: str,
+    seen: bytes,
+    action_id: bytes | None,
+    codes: CodeList | None,
+    progress: writing.Progress | None,
+    seen_voters: Collection[str] | None,
+    committee: str,
+) -> ActionResult:
     if codes is not None and _has_electorate(client, name, seen):
         with intents.changing(client, codes):
             drop_unannounced(client, codes)

@@ -21,6 +21,7 @@ from quorate_counting.questions import Question
 from quorate_counting.result import Result
 from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.letters.wording import Wording
+from quorate_office.nominations.declarations import without_declarations
 from quorate_office.refusal import require_reviewed
 from quorate_record.formats.definition import Definition as SealedDefinition
 from quorate_record.formats.meeting_vote import MIN_BALLOTS
@@ -99,7 +100,8 @@ def plan_further_vote(
     `definition` is the first vote's, with a new title and new questions.
     """
     ends_us = validation.timestamp(ends, "ends").ToMicroseconds()
-    definition = replace(definition, opens_us=0, ends_us=ends_us)
+    description = without_declarations(definition.description)
+    definition = replace(definition, description=description, opens_us=0, ends_us=ends_us)
     terms = None
     if sealed is not None:
         definition = _with_sealed_settings(replace(definition, title=name), sealed.definition)

@@ -10,6 +10,7 @@ from quorate_office.elections.refilling import Refill, is_provisional, require_r
 from quorate_office.meetings.guards import require_no_other_vote
 from quorate_office.meetings.refusals import require
 from quorate_office.meetings.votes import add_after, find_vote
+from quorate_office.nominations.declarations import without_declarations
 from quorate_office.votes.agenda_numbers import holdings_of
 
 
@@ -26,7 +27,10 @@ def add_refill(client: Client, folder: Path, refill: Refill, names: Sequence[str
     # The counted question also has the meeting's own rules, which a draft must not repeat.
     asked = next(asked for asked in original.draft.questions if asked.id == seat.question.id)
     question = refill._replace(seat=replace(seat, question=asked)).question(names)
-    draft = replace(original.draft, title=refill.title, questions=(question,))
+    description = without_declarations(original.draft.description)
+    draft = replace(
+        original.draft, title=refill.title, questions=(question,), description=description
+    )
     for vote in seat.noted:
         if is_provisional(client, vote):
             require(manage.confirm(client, folder, vote).act)

@@ -29,6 +29,7 @@ from quorate_common.messages import message_of
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES
 from quorate_counting.display import quoted
 from quorate_office.network.lan import require_https
+from quorate_office.nominations.declarations import keep_outcomes
 from quorate_office.results.code_count import begin_count
 from quorate_office.results.seats import note_new_vote
 from quorate_office.roll import intents
@@ -431,6 +432,7 @@ def _freeze(
     definition = _write_electorate(client, setup, written, progress)
     for content in written.attachments.values():
         client.put_attachment(content)
+    keep_outcomes(setup.store_folder, setup.opening(), definition.e)
     setup.put(setup.definition_file, definition.written)
     return definition
 
