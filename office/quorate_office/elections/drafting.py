@@ -36,6 +36,7 @@ from quorate_office.election_toml import (
     write_attachments,
 )
 from quorate_office.election_toml.sizes import fit_statements
+from quorate_office.elections.documents import forget_draft
 from quorate_office.elections.refusals import EndPassedError
 from quorate_office.nominations.checks import require_nominees
 from quorate_office.nominations.declarations import Opening, keep_outcomes, plan_opening
@@ -406,6 +407,8 @@ def discard(
         named_voters.forget_spent(client, codes)
     if codes is not None and result.outcome == ActionOutcome.DONE:
         forget_call(codes.store.folder, Source(SourceKind.DRAFT, name))
+    if result.outcome == ActionOutcome.DONE:
+        forget_draft(client, _folder_of(codes), name)
     return result
 
 

@@ -21,6 +21,7 @@ _SCREENS = {
     "guides/bylaws": "/election/write-ins",
     "guides/deleting": "/settings/retention /voter/erase /roll/former /election/delete",
     "guides/districts": "/districts",
+    "guides/documents": "/documents",
     "guides/door": "/door /meeting/door /meeting/find /meeting/check /meeting/add /meeting/code "
     "/meeting/codes /meeting/dispute /meeting/proxies /meeting/proxy",
     "guides/email": "/mail /letters /settings/mail",
