@@ -28,7 +28,7 @@ _SCREENS = {
     "guides/first-election": "/ /open /welcome /settings /draft /preflight /announcing /election "
     "/turnout /result /certificate",
     "guides/hosted-desk": "/sign-in /invitation /settings/officers /settings/recovery",
-    "guides/meeting-votes": "/meeting/hands /meeting/secret",
+    "guides/meeting-votes": "/meeting/hands /meeting/secret /meeting/withdraw /paper/planned",
     "guides/meetings": "/meetings /meeting /projector",
     "guides/member-list": "/roll /voter",
     "guides/mishaps": "/election/voters /election/member /election/admit /election/resend "
