@@ -51,7 +51,6 @@ from quorate_web.desk.elections.drafts import (
     read_draft_voters,
     read_file_voters,
     read_seen_hash,
-    read_settled,
 )
 from quorate_web.desk.elections.election_form import (
     METHOD_FIELDS,
@@ -226,7 +225,8 @@ async def _fields_of_repeat(ctx: DeskContext, name: str) -> FormFields:
 async def edit(ctx: DeskContext) -> Response:
     """Show a plain election's draft as a form."""
     draft = await ctx.client.get_draft(ctx.query("name"))
-    definition = drafting.definition_of(await read_settled(ctx, draft))
+    read_editable = partial(drafting.editable_draft, folder=ctx.desk.folder, draft=draft)
+    definition = (await ctx.desk.run(read_editable)).definition
     statements = await long_statements(ctx, definition)
     filled = fields_of(draft.name, definition, ctx.zone, statements=statements)
     if definition.named_voters:
@@ -239,7 +239,8 @@ async def edit(ctx: DeskContext) -> Response:
 async def edit_sealed(ctx: DeskContext) -> Response:
     """Show the file of a sealed election or a set as a form."""
     file = ctx.query("file")
-    setup, written = load_setup(ctx.desk.folder, file)
+    setup, _ = load_setup(ctx.desk.folder, file)
+    written = setup.editable()
     # The form names the attachments by hash.
     await asyncio.to_thread(write_attachments, ctx.desk.folder, written.attachments)
     statements = await long_statements(ctx, written.definition)
