@@ -27,6 +27,7 @@ from quorate_counting.definition import LASTING_CODES
 from quorate_office.committees.recusals import for_whole_committee, whole_committee
 from quorate_office.election_toml import USUAL_PAPER_DAYS, Table, write_attachments
 from quorate_office.elections import draft_places, drafting, set_drafts
+from quorate_office.elections.documents import follow_draft
 from quorate_office.elections.refusals import EndPassedError
 from quorate_office.elections.runoff import questions_to_repeat, sealed_terms
 from quorate_office.elections.usual_groups import usual_groups
@@ -295,9 +296,17 @@ async def _save(ctx: DeskContext) -> Response:
     if ctx.form.is_set("voters"):
         filled = await ctx.desk.members(partial(voter_choice.with_listed_voters, filled=filled))
     election, table = read_form(filled)
+    former_name = await ctx.desk.run(
+        partial(
+            draft_places.name_of_edited,
+            folder=ctx.desk.folder,
+            file=ctx.form.value("file"),
+            replaces=read_seen_hash(ctx.form, "replaces"),
+        )
+    )
     if is_kept_in_file(election):
-        return await _save_file(ctx, election, table)
-    return await _save_draft(ctx, election)
+        return await _save_file(ctx, election, table, former_name)
+    return await _save_draft(ctx, election, former_name)
 
 
 async def _with_short_name(ctx: DeskContext, filled: FormFields) -> FormFields:
@@ -317,7 +326,7 @@ async def _with_short_name(ctx: DeskContext, filled: FormFields) -> FormFields:
     return {**filled, "name": [free_name]}
 
 
-async def _save_draft(ctx: DeskContext, election: WrittenElection) -> Response:
+async def _save_draft(ctx: DeskContext, election: WrittenElection, former_name: str) -> Response:
     """Save the draft, unless that would replace one that the officer has not seen."""
     seen_hash = read_seen_hash(ctx.form, "replaces")
     folder = ctx.desk.folder
@@ -326,6 +335,7 @@ async def _save_draft(ctx: DeskContext, election: WrittenElection) -> Response:
     )
     if saved.act.outcome == ActionOutcome.DONE:
         await _carry_call(ctx, Source(SourceKind.DRAFT, election.name))
+        await ctx.desk.run(lambda client: follow_draft(client, folder, former_name, election.name))
         if file := ctx.form.value("file"):
             await ctx.desk.run(lambda client: draft_places.drop_set_file(client, folder, file))
         return redirect("/draft", name=election.name)
@@ -342,7 +352,9 @@ async def _show_other_draft(ctx: DeskContext, draft: Draft) -> Response:
     return await _show_form(ctx, filled, 409, errors=[error], existing_draft_url=draft_url)
 
 
-async def _save_file(ctx: DeskContext, election: WrittenElection, table: Table) -> Response:
+async def _save_file(
+    ctx: DeskContext, election: WrittenElection, table: Table, former_name: str
+) -> Response:
     """Write a sealed election or a set into the officer's folder."""
     folder = ctx.desk.folder
     file = ctx.form.value("file")
@@ -360,6 +372,7 @@ async def _save_file(ctx: DeskContext, election: WrittenElection, table: Table) 
     except FileExistsError as error:
         return await _show_conflict(ctx, error.args[0])
     await _carry_call(ctx, Source(SourceKind.FILE, path.name))
+    await ctx.desk.run(lambda client: follow_draft(client, folder, former_name, election.name))
     await ctx.desk.run(
         lambda client: draft_places.drop_cluster_draft(client, folder, election, seen_hash)
     )
