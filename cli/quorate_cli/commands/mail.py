@@ -182,6 +182,18 @@ _add_sending_command(
     """,
 )
 _add_sending_command(
+    "minutes",
+    Kind.MINUTES,
+    """Send the minutes of a meeting that has ended to its members.
+
+    For the registrar. They are attached, without the lists of attendance and proxies. Each member
+    gets them once. After correcting them, add --again. For members without an address, see
+    `quorate letters --kind minutes`.
+
+    Example: quorate mail minutes agm
+    """,
+)
+_add_sending_command(
     "notice",
     Kind.NOTICE,
     """Announce an election without a code, to find bad addresses early.

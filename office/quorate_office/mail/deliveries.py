@@ -15,7 +15,7 @@ from quorate_office.store.schema.mail import CATEGORIES, KINDS_WITH_CODE
 
 
 class Kind(StrEnum):
-    """What a mail is for. Notices, results and cancellations contain no code."""
+    """What a mail is for. Notices, results, minutes and cancellations contain no code."""
 
     NOTICE = "notice"
     INVITATION = "invitation"
@@ -29,6 +29,8 @@ class Kind(StrEnum):
     """It has the withdrawals and the notices on the ballot, or the changes to a meeting."""
     CANCELLATION = "cancellation"
     """It says that a meeting does not take place."""
+    MINUTES = "minutes"
+    """It has a meeting's results, with the minutes as an attachment."""
 
     @property
     def has_code(self) -> bool:

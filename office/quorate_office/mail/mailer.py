@@ -54,7 +54,7 @@ from quorate_office.mail.ledger import (
     only_sender,
 )
 from quorate_office.mail.left_out import mails_to_left_out
-from quorate_office.mail.message import Mail, logo_part
+from quorate_office.mail.message import Mail, logo_part, page_part
 from quorate_office.mail.outbox import Outbox
 from quorate_office.mail.pacing import Pacer, estimate_s, for_mailings
 from quorate_office.mail.packing import make_room, pack_election
@@ -260,7 +260,8 @@ class Mailer(Carrier, Reminders, Tracking):
         name = plan.audience.election.name
         if request.words is not None:
             self.set_words(name, request.kind, request.words)
-        sent_to = self.send_test(address, plan)
+        preview = plan.preview._replace(attachment=self._attachment(client, name, request.kind))
+        sent_to = self.send_test(address, replace(plan, preview=preview))
         outbox = self.outbox(name) if plan.is_practice else None
         return sent_to, outbox
 
@@ -401,6 +402,15 @@ class Mailer(Carrier, Reminders, Tracking):
             audience = with_ballots_left(book, audience)
         return _Voters(audience, book)
 
+    def _attachment(self, client: Client, name: str, kind: Kind) -> str:
+        """Return the MIME part that every mail of a kind carries, or ""."""
+        if kind != Kind.MINUTES:
+            return ""
+        if self._write_minutes is None:
+            raise ValueError("to send minutes, give the mailer `write_minutes`")
+        page = self._write_minutes(client, self._code_list(), self.organisation, name)
+        return page_part(page, "minutes.html")
+
     def _refresh_voters(self, client: Client, request: Request, former: _Voters) -> _Voters:
         """Find the audience again, between two rounds.
 
@@ -526,7 +536,9 @@ class Mailer(Carrier, Reminders, Tracking):
         def composer_in(language: str) -> Composer:
             return self.composer(audience, kind, words, language) if language else default_composer
 
-        return Writer(book, audience.letters, self.sender(audience.election), composer_in)
+        sender = self.sender(audience.election)
+        attachment = self._attachment(book.directory.client, audience.election.name, kind)
+        return Writer(book, audience.letters, sender, composer_in, attachment)
 
     def _save_plan(
         self, queue: MailQueue, request: Request, voters: _Voters, batch: int | None, run: str
