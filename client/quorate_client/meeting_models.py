@@ -11,6 +11,7 @@ from quorate_client.models import ActionOutcome, ActionResult, Outcome
 from quorate_counting.decision import check_quorum
 from quorate_counting.result import QuorumCheck
 from quorate_counting.rules import Presence
+from quorate_proto.v1.attachment_pb2 import Document
 from quorate_record.meetings import PAPER_S, EntitledSet, MeetingTerms, Proxy, VoteDraft
 
 
@@ -224,6 +225,7 @@ class Meeting:
         on_paper: the members and cards that are marked for paper in `current`.
         without_vote: the items on which the meeting itself takes no vote, as pairs of the position
             in `agenda`, from 1, and the item. They have no questions, or have opened in advance.
+        documents: its own, and then those of its items. Withdrawn ones are listed too.
     """
 
     name: str
@@ -242,6 +244,7 @@ class Meeting:
     shown: MeetingVote | None = None
     on_paper: frozenset[int] = frozenset()
     without_vote: tuple[tuple[int, MeetingVote], ...] = ()
+    documents: tuple[Document, ...] = ()
 
     @property
     def agenda(self) -> list[MeetingVote]:

@@ -22,7 +22,7 @@ from quorate_client import validation
 from quorate_client.api.admin import AdminApi
 from quorate_client.api.base import Listing
 from quorate_client.api.roll import RollApi, RollChange
-from quorate_client.errors import LocalError, NotDone, NotFound, Unknown, Unsupported
+from quorate_client.errors import LocalError, NotDone, NotFound, Unknown
 from quorate_client.meeting_models import (
     AttendanceEvent,
     AttendanceKind,
@@ -45,7 +45,6 @@ from quorate_client.models import ActionOutcome, PutRollBatchOutcome
 from quorate_client.padding import padded_length
 from quorate_client.tokens import Credential, VoterKey
 from quorate_client.validation import MAX_PAGE_SIZE
-from quorate_common.data_format import NEEDS_FORMAT_10, DataFormat
 from quorate_counting.answer_words import misplaced
 from quorate_counting.definition import MEMBERS
 from quorate_counting.rules import Presence
@@ -60,6 +59,7 @@ from quorate_proto.signing.electorate import READ_TOKEN_BYTES
 from quorate_proto.signing.encoding import digest, from_json, to_base64, to_json
 from quorate_proto.signing.roll import SALT_BYTES, Act, Add, Reissue, hash_name
 from quorate_proto.v1 import meeting_pb2 as pb
+from quorate_proto.v1.attachment_pb2 import ListDocumentsResponse
 from quorate_proto.v1.meeting_pb2_grpc import MeetingServiceStub
 from quorate_proto.v1.roll_pb2 import VoterDetails
 from quorate_record.meetings import (
@@ -499,15 +499,6 @@ class MeetingsApi(RollApi, AdminApi):
                 )
         return OpenResult(ActionOutcome.ATTENDANCE_DIFFERS)
 
-    async def _check_format_10(self) -> None:
-        """Raise Unsupported if the cluster has not enabled data format 10."""
-        try:
-            status = await self.cluster_status()
-        except NotDone:
-            return  # the node's own refusal stands
-        if all(node.format < DataFormat.V10 for node in status.nodes):
-            raise Unsupported(NEEDS_FORMAT_10)
-
     async def _check_older_vote(self, meeting: str, name: str, draft: bytes) -> None:
         """Raise LocalError if the draft has the words for yes, no and abstain in the wrong order.
 
@@ -645,6 +636,7 @@ def _parse_meeting(name: str, response: pb.GetMeetingResponse) -> Meeting:
         shown=next((item for item in items if item.name == response.shown), None),
         on_paper=frozenset(response.on_paper),
         without_vote=without_vote,
+        documents=tuple(ListDocumentsResponse.FromString(response.documents).documents),
     )
 
 

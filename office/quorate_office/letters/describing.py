@@ -46,6 +46,7 @@ def describe_vote(client: Client, vote: Vote) -> tuple[LetterElection, bool]:
         restored_to_us=restore.data_time.ToMicroseconds() if restore else 0,
         restored_at_us=restore.restore_time.ToMicroseconds() if restore else 0,
         election_set=vote.election_set,
+        has_documents=any(part.documents for part in vote.standing),
     )
     return election.with_read_token(client), all(is_trusted for _, is_trusted in described)
 
@@ -67,7 +68,12 @@ def invitation_to(client: Client, meeting: Meeting) -> LetterElection:
         raise local_error(problem, code="meeting-over", name=meeting.name)
     election = LetterElection.of_meeting(meeting.name, meeting.terms).with_read_token(client)
     agenda = read_agenda(client, meeting)
-    return replace(election, agenda=agenda, advance=_advance_ballots(client, meeting, agenda))
+    return replace(
+        election,
+        agenda=agenda,
+        advance=_advance_ballots(client, meeting, agenda),
+        has_documents=any(document.available for document in meeting.documents),
+    )
 
 
 def _advance_ballots(

@@ -103,6 +103,7 @@ class LetterElection:
         election_set: the set that it is, or is a part of. `sealed` is then that of one part.
         sealed_parts: the definitions of a sealed set's parts. Set only for the small print.
         decision: its number and committee, if it is a decision. Set only for mail.
+        has_documents: whether members can download any.
     """
 
     name: str
@@ -131,6 +132,7 @@ class LetterElection:
     election_set: ElectionSet | None = field(default=None, compare=False)
     sealed_parts: tuple[Definition, ...] = ()
     decision: DecisionLabel | None = None
+    has_documents: bool = field(default=False, compare=False)
 
     @classmethod
     def of_meeting(cls, name: str, terms: MeetingTerms) -> "LetterElection":
@@ -313,6 +315,11 @@ class Mailing:
         ):
             return f"{page}?e={ballot.e.replace('-', '')}"
         return self.page_url(SMALL_PRINT_PATH)
+
+    @property
+    def documents_url(self) -> str:
+        """The link to the page that lists the documents, or "" if there are none."""
+        return self.page_url("documents") if self.ballot and self.ballot.has_documents else ""
 
     def page_url(self, path: str, vote: str = "") -> str:
         """Return the link to a page about the election or a meeting's vote. It needs no login."""

@@ -133,6 +133,7 @@ def _common_fields(mailing: Mailing, wording: Wording, kind: str) -> dict[str, o
         "pages": pages,
         "help": wording("letter.ask", contact=mailing.contact) if mailing.contact else "",
         "small_print": mailing.small_print_url,
+        "documents": mailing.documents_url,
     }
 
 

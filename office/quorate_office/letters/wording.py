@@ -74,6 +74,7 @@ TEXTS: Mapping[str, str] = {
         "known."
     ),
     "letter.print": "Print single-sided, so that no two letters share a sheet.",
+    "letter.documents": "Documents",
     "letter.small_print": "What you should know",
     "letter.scan_label": "QR code with your voting link",
     "letter.weight": "Your weight",

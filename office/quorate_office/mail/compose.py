@@ -81,6 +81,7 @@ class _Body:
     notes: Sequence[str]
     server_links: Mapping[str, str]
     organisation: str
+    documents: _Link
     small_print: _Link
     reference: Sequence[str]
 
@@ -211,6 +212,7 @@ class Composer:
         greeting = self._wording.plain("mail.greeting", name=one_line(letter.display_name))
         proxy_link = self._mailing.proxy_link(letter.code) if has_code else ""
         small_print_url = self._mailing.small_print_url if self._kind.has_code else ""
+        documents_url = self._mailing.documents_url if self._kind.has_code else ""
         passages = self._news.passages(news_of or letter.name, proxy_link)
         enclosures = list[Enclosure]()
         if self._kind.has_code:
@@ -232,6 +234,7 @@ class Composer:
             notes=self._notes(letter, has_proxy_link=bool(proxy_link), is_requested=is_requested),
             server_links=self._mailing.server_links(letter) if has_code else {},
             organisation=one_line(self._mailing.organisation),
+            documents=_Link(self._text("letter.documents"), documents_url),
             small_print=_Link(self._text("letter.small_print"), small_print_url),
             reference=self._reference(letter),
         )
@@ -261,6 +264,7 @@ class Composer:
             *body.details,
             link_text(body.button),
             link_text(body.absent),
+            link_text(body.documents),
             "\n".join(f"{label}{colon} {value}" for label, value in body.facts),
             *map(enclosure_text, body.enclosures),
             *body.notes,
@@ -291,6 +295,7 @@ class Composer:
             server_links=body.server_links,
             server_links_label=self._text("mail.servers"),
             reference=body.reference,
+            documents=body.documents if body.documents.url else None,
             small_print=body.small_print.url,
             small_print_label=body.small_print.label,
         )
