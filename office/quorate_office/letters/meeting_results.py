@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 from dataclasses import replace
+from itertools import takewhile
 from typing import NamedTuple
 
 from quorate_client import Client, Meeting, MeetingVote, SealedElection, VoteState
@@ -11,7 +12,7 @@ from quorate_counting.publishing.desk_facts import NO_FACTS, DeskFacts
 from quorate_counting.publishing.headline import Headline
 from quorate_counting.publishing.parts import Part, Phrasing
 from quorate_counting.publishing.publication import Publication
-from quorate_counting.publishing.report import Outcome, Report, report
+from quorate_counting.publishing.report import NO_PART, Outcome, Report, report
 from quorate_counting.publishing.sentences import Translate
 from quorate_office.letters.agenda import AgendaItem, one_line
 from quorate_office.letters.mailing import Mailing
@@ -90,11 +91,25 @@ def meeting_report(
     items = results.items
     parts = [_as_part(item, gettext, language, region) for item in items]
     whole = report("", parts, phrasing, results.facts, results.member_changes)
-    outcomes = [
-        _with_item(outcome, items[outcome.part], gettext, language, with_wording=with_wording)
-        for outcome in whole.outcomes
-    ]
+    declared_items = {declaration.item for declaration in results.facts.declarations}
+    outcomes = list[Outcome]()
+    for outcome in whole.outcomes:
+        if outcome.part == NO_PART:  # declared without a vote
+            outcomes.insert(_place_of(outcome, outcomes), outcome)
+            continue
+        item = items[outcome.part]
+        if item.vote.draft.questions or item.number not in declared_items:
+            outcomes.append(_with_item(outcome, item, gettext, language, with_wording=with_wording))
     return replace(whole, outcomes=outcomes)
+
+
+def _place_of(declared: Outcome, outcomes: Sequence[Outcome]) -> int:
+    """Return where an outcome belongs among others. Each text begins with its item's number."""
+
+    def whole_number(outcome: Outcome) -> int:
+        return int("".join(takewhile(str.isdecimal, outcome.text)) or 0)
+
+    return sum(whole_number(outcome) <= whole_number(declared) for outcome in outcomes)
 
 
 def _as_part(item: ItemResult, gettext: Translate, language: str, region: str) -> Part:

@@ -8,6 +8,7 @@ from quorate_office.meetings import roll_calls, weighting
 from quorate_office.meetings.chairing import delete_meeting
 from quorate_office.meetings.changes import change_meeting, create_meeting
 from quorate_office.meetings.refusals import MeetingRefused
+from quorate_office.nominations.declarations import without_declarations
 from quorate_office.roll.credentials import CodeList
 from quorate_office.terms import NOTHING_CHOSEN, Chosen
 from quorate_office.votes.agenda_numbers import main_items
@@ -52,7 +53,7 @@ def _copy_agenda(original: Meeting, terms: MeetingTerms) -> list[VoteDraft]:
     Exclusions are left out: they name people, whose offices may have changed.
     """
     items = [
-        MeetingVote(item.name, replace(item.draft, excluded=(), election=""), VoteState.PREPARED)
+        MeetingVote(item.name, _copied(item.draft), VoteState.PREPARED)
         for item in main_items(original)
     ]
     unopened = replace(original, votes=tuple(item for item in items if item.draft.questions))
@@ -61,3 +62,8 @@ def _copy_agenda(original: Meeting, terms: MeetingTerms) -> list[VoteDraft]:
         changed = weighting.follow_rule(unopened, weighted=terms.weighted)
     changed = roll_calls.follow_terms(unopened, changed, roll_call=terms.roll_call)
     return [changed.get(item.name, item.draft) for item in items]
+
+
+def _copied(draft: VoteDraft) -> VoteDraft:
+    description = without_declarations(draft.description)
+    return replace(draft, excluded=(), election="", description=description)

@@ -44,6 +44,7 @@ from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.meetings.secret import open_secret_vote, prepare
 from quorate_office.network.lan import require_https
 from quorate_office.nominations.checks import require_candidates
+from quorate_office.nominations.declarations import without_declarations
 from quorate_office.publishing import find_publication
 from quorate_office.results.seats import note_new_vote
 from quorate_office.roll.credentials import CodeList
@@ -364,7 +365,10 @@ def open_runoff(  # noqa: PLR0913 - as `open_vote`
     ]
     questions = runoff_questions(counted)
     title = gettext("Run-off: %(title)s") % {"title": title_for(original.draft.title)}
-    draft = replace(in_hall(original.draft), title=title, questions=questions)
+    description = without_declarations(original.draft.description)
+    draft = replace(
+        in_hall(original.draft), title=title, questions=questions, description=description
+    )
     name = add_after(client, current, original, runoff_name(original.name), draft)
     return open_vote(client, folder, meeting, name, codes=codes, accepts=accepts)
 
@@ -387,7 +391,8 @@ def open_repeat(  # noqa: PLR0913 - those of a run-off, and one choice
     current = client.get_meeting(meeting)
     original = _closed_vote(current, which)
     title = gettext("Repeat: %(title)s") % {"title": title_for(original.draft.title)}
-    draft = replace(in_hall(standing_draft(client, original)), title=title)
+    description = without_declarations(original.draft.description)
+    draft = replace(in_hall(standing_draft(client, original)), title=title, description=description)
     if count_every_ballot:
         draft = replace(draft, count_every_ballot=True, withhold_rare_weights=False)
     name = add_after(client, current, original, repeat_name(original.name), draft)
