@@ -60,6 +60,7 @@ class LetterKind(StrEnum):
     CORRECTION = Kind.CORRECTION
     REMINDER = Kind.REMINDER
     RESULTS = Kind.RESULTS
+    MINUTES = Kind.MINUTES
     CANCELLATION = Kind.CANCELLATION
 
 
@@ -280,4 +281,6 @@ def _print_written(
     if fingerprint:
         lines.append(f"  fingerprint  {fingerprint}")
     lines.append(f"Open {file_names[0]} in a browser, and print it on one side of the paper")
+    if prepared.order.kind == Kind.MINUTES:
+        lines.append("Enclose the minutes, which `quorate meeting minutes --for-members` writes")
     console.print_result(document, *lines, as_json=as_json)

@@ -36,7 +36,9 @@ from quorate_office.votes.vote import Vote
 
 _NO_ELECTION = (MAIL_PREFIX, committee_notices.MAIL_PREFIX)
 MAX_SAVED_SHOWN = 10
-_RECURRING_KINDS = frozenset({Kind.EXTENSION, Kind.RESTORE, Kind.CORRECTION, Kind.RESULTS})
+_RECURRING_KINDS = frozenset(
+    {Kind.EXTENSION, Kind.RESTORE, Kind.CORRECTION, Kind.RESULTS, Kind.MINUTES}
+)
 """Each new end, restore, correction or result of a meeting gets a new batch of these kinds."""
 
 

@@ -138,7 +138,7 @@ def _common_fields(mailing: Mailing, wording: Wording, kind: str) -> dict[str, o
 
 
 def _when(mailing: Mailing, wording: Wording, kind: str) -> str:
-    if kind == "results":
+    if kind in {"results", "minutes"}:
         return ""
     return wording.cancelled(mailing) if kind == "cancellation" else wording.period(mailing)
 

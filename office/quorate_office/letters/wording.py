@@ -110,6 +110,10 @@ TEXTS: Mapping[str, str] = {
     "meeting.reminder.text": "We would like to remind you of the meeting “{title}”.",
     "meeting.results.subject": "Results: {title}",
     "meeting.results.text": "The meeting “{title}” has ended. These are its results.",
+    "meeting.minutes.subject": "Minutes: {title}",
+    "meeting.minutes.text": (
+        "The minutes of the meeting “{title}” are enclosed. Its results are also below."
+    ),
     "meeting.ballot.cast": (
         "A ballot was cast in your name in these items: {items}. If neither you nor your proxy "
         "voted, tell the chair at once, and also somebody independent of them."

@@ -176,7 +176,7 @@ class Composer:
         return [*self._ballot_wording, *corrections, *self._period()]
 
     def _meeting_paragraphs(self) -> list[str]:
-        if self._kind == Kind.RESULTS:
+        if self._kind in {Kind.RESULTS, Kind.MINUTES}:
             return []
         period = self._wording.period(self._mailing)
         if self._kind == Kind.CORRECTION:

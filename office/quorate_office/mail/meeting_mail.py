@@ -40,7 +40,7 @@ from quorate_office.store.database import Store
 from quorate_office.votes.lookup import look_up
 from quorate_office.votes.vote import Vote
 
-_KINDS = frozenset({Kind.INVITATION, Kind.CORRECTION, Kind.REMINDER, Kind.RESULTS})
+_KINDS = frozenset({Kind.INVITATION, Kind.CORRECTION, Kind.REMINDER, Kind.RESULTS, Kind.MINUTES})
 _MEMBERS = """SELECT number, login, email
     FROM json_each(:numbers) CROSS JOIN members ON number = value
     WHERE +list = :list AND voter IS NOT NULL
@@ -90,7 +90,7 @@ def find_meeting_mail(directory: Directory, name: str, kind: Kind) -> MeetingMai
         problem = f"{name} is a meeting, which has no such mail; see `quorate mail correction`"
         raise local_error(problem, code="mail-not-for-meetings")
     meeting = directory.client.get_meeting(name)
-    if kind == Kind.RESULTS:
+    if kind in {Kind.RESULTS, Kind.MINUTES}:
         return _results(directory, meeting)
 
     election = invitation_to(directory.client, meeting)
@@ -180,7 +180,7 @@ def kinds_for(meeting: Vote) -> Sequence[Kind]:
     if meeting.is_annulled:
         return [Kind.CANCELLATION]
     if meeting.state == ElectionState.CLOSED:
-        return [Kind.RESULTS]
+        return [Kind.RESULTS, Kind.MINUTES]
     return [Kind.INVITATION, Kind.CORRECTION, Kind.REMINDER]
 
 

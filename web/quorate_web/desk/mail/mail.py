@@ -51,6 +51,8 @@ KINDS = {kind.value: kind for kind in Kind if kind != Kind.NOTICE}
 MAX_ELECTIONS_SHOWN = 30
 _SETTLE_S = 1.0
 """How long a response waits for a run. Short ones then show no progress bar."""
+_REPEATABLE = frozenset({Kind.REMINDER, Kind.MINUTES})
+"""The kinds of mail that an officer can send to everybody once more."""
 _PAGES_WITH_RETRY = frozenset({"/election", "/meeting", "/nominations", "/roll/sets"})
 
 
@@ -193,7 +195,7 @@ class WriteForm:
         action: the pressed button: "send", "test", "account", or "" for the preview.
         words: the organisation's own words. None if the form has no fields for them.
         test_address: where a test goes.
-        again: not empty if the officer has asked for another reminder.
+        again: not empty if the officer has asked to send the mail to everybody once more.
         latest_batch_id: the last batch of this kind when the form was shown.
     """
 
@@ -276,7 +278,7 @@ async def _show(
 ) -> Response:
     """Show the form for a mail that has not gone out, and else each member's state."""
     name = topic.election.name
-    again = topic.kind == Kind.REMINDER and bool(_parameter(ctx, "again"))
+    again = topic.kind in _REPEATABLE and bool(_parameter(ctx, "again"))
     request = Request(name, topic.kind, again=again)
     sender = sender_of(ctx.desk)
     mail_status = await ctx.desk.run(
@@ -362,9 +364,9 @@ async def _send(ctx: DeskContext, topic: Topic, form: WriteForm) -> Response:
     if page := await open_with_notice(ctx, topic.election.meeting, topic.kind):
         return page
     state = await mail_state(ctx, topic.election)
-    # A form that is submitted twice must continue its reminder, and not begin another.
+    # A form that is submitted twice must continue its batch, and not begin another.
     is_fresh_form = form.latest_batch_id == str(state.latest_id(topic.kind))
-    again = topic.kind == Kind.REMINDER and is_fresh_form and bool(form.again)
+    again = topic.kind in _REPEATABLE and is_fresh_form and bool(form.again)
     await _start_run(ctx, Request(topic.election.name, topic.kind, again=again))
     if topic.is_practice:
         return redirect("/mail/outbox", election=topic.election.name)
