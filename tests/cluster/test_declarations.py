@@ -1,13 +1,15 @@
 """Offices that are filled without a vote or left vacant, at the desk on a real node."""
 
 import secrets
+from datetime import UTC, datetime, timedelta
 
 import pytest
 
 from quorate_client import LocalError
-from quorate_office.elections import drafting, set_drafts
+from quorate_office.elections import drafting, refilling, set_drafts
 from quorate_office.erasure import Eraser
 from quorate_office.meetings.codes import creating, follow_members
+from quorate_office.results.seats import read_seats
 from quorate_office.roll.electorates import writing
 from quorate_office.votes.lookup import look_up, read_details
 from quorate_record.meetings import MeetingTerms
@@ -115,6 +117,22 @@ def test_unopposed_office_is_on_the_ballots_description_and_in_the_certificate(c
     assert club.rows() == 0
     declared = f"{TREASURER} Elected unopposed {ANN} Declared without a vote."
     assert declared in club.read("/certificate", name)
+
+
+@extended
+def test_seat_of_an_unopposed_winner_who_declines_is_filled_again(club, name):
+    club.save_draft(name)
+    club.officer.open(contest_the_chair(club))
+    club.officer.press("Open the election", {"sure": "yes"})
+    club.close_election(name)
+    [seat] = read_seats(club.client, club.folder, look_up(club.client, name))
+    assert (seat.question.text, seat.winners) == (TREASURER, [CYN])
+    refill = refilling.prepare(club.client, club.folder, seat, "en")
+    ends = datetime.now(UTC) + timedelta(days=7)
+    planned = refilling.plan_refill(club.client, club.folder, refill, [DAN], ends)
+    [question] = planned.definition.questions
+    assert (question.choices, question.method) == ((DAN,), "yes-no-abstain")
+    assert "unopposed" not in planned.definition.description
 
 
 @extended

@@ -5,6 +5,7 @@ store and the agenda. A declaration is therefore stored before its question leav
 deleted after the question is back. Results pass over a declaration whose question is still there.
 """
 
+import json
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
@@ -19,8 +20,8 @@ from quorate_office.nominating.calls import LiveCall
 from quorate_office.nominating.filling import Slate, plan_slate
 from quorate_office.nominations.declarations import (
     digest_nominees,
-    digest_question,
     fitting,
+    is_as_declared,
     with_declarations,
 )
 from quorate_office.nominations.records import (
@@ -98,7 +99,7 @@ def declare(live: LiveCall, office: int, seen: str, language: str) -> None:
         live.now_us,
         officer,
         language,
-        digest_question(slate.question, district),
+        json.dumps(slate.question.as_json(), ensure_ascii=False),
         digest_nominees(live.call, judged),
         key,
         former_vote=vote.draft.written.decode() if vote else "",
@@ -152,8 +153,7 @@ def outdated_offices(live: LiveCall, judged: Sequence[Nomination]) -> list[int]:
         own = [nomination for nomination in judged if nomination.office == office]
         is_same = digest_nominees(live.call, own) == declared.nominees_digest
         if question := live.question(office):
-            district = live.district(office)
-            is_same = is_same and digest_question(question, district) == declared.question_digest
+            is_same = is_same and is_as_declared(declared, question, live.district(office))
         if not is_same and can_take_back(live, office):
             outdated.append(office)
     return outdated
@@ -184,7 +184,7 @@ def _store(live: LiveCall, office: int, declared: Declared | None) -> None:
         live.declared = live.records.declared(live.call)
         if live.ballot.meeting is not None:
             outcomes = [
-                DeclaredOutcome(other.declaration, key=other.key)
+                DeclaredOutcome(other.declaration, other.question, key=other.key)
                 for other in live.declared.values()
             ]
             live.records.put_outcomes(live.call.election, live.ballot.identity, outcomes)

@@ -13,7 +13,7 @@ from quorate_counting.definition import Definition
 from quorate_counting.people import awaits_candidates, people_in
 from quorate_counting.questions import Question
 from quorate_counting.same_person import in_several_offices
-from quorate_office.nominations.declarations import digest_nominees, digest_question
+from quorate_office.nominations.declarations import digest_nominees, is_as_declared
 from quorate_office.nominations.eligibility import with_doubts
 from quorate_office.nominations.offices import (
     districts_of,
@@ -172,8 +172,7 @@ def _group_of(client: Client, login: str) -> str | None:
 def _has_changed(office: Declared, key: str | None, ballot: _Ballot) -> bool:
     if key is None:
         return False
-    digest = digest_question(ballot.questions[key], ballot.districts.get(key, ()))
-    return digest != office.question_digest
+    return not is_as_declared(office, ballot.questions[key], ballot.districts.get(key, ()))
 
 
 def _outdated(office: Declared) -> Message:

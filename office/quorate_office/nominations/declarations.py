@@ -9,6 +9,7 @@ Rule 3. Opening stores the declarations under the election's identity. Results r
         never the description. So none can be added or changed afterwards.
 """
 
+import json
 import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
@@ -48,10 +49,17 @@ class Opening(NamedTuple):
     outcomes: Sequence[DeclaredOutcome] = ()
 
 
-def digest_question(question: Question, district: Collection[str]) -> str:
-    """Return a text that changes with all that a declaration takes from its question."""
-    added = (bool(question.write_ins), question.none_of_the_above, question.default_option)
-    return short_digest(question.text, question.seats, question.choices, added, sorted(district))
+def is_as_declared(office: Declared, question: Question, district: Collection[str]) -> bool:
+    """Return whether a question still has all that a declaration has taken from it."""
+
+    def essence(asked: Question) -> object:
+        alternatives = (asked.write_ins, asked.none_of_the_above, asked.default_option)
+        return asked.text, asked.seats, asked.choices, alternatives
+
+    declared = Question.from_json(json.loads(office.question))
+    return essence(question) == essence(declared) and set(district) == set(
+        office.declaration.groups
+    )
 
 
 def digest_nominees(call: Call, nominations: Iterable[Nomination]) -> str:
@@ -142,7 +150,7 @@ def plan_opening(folder: Path, source: Source, draft: WrittenElection) -> Openin
     for office in declared.values():
         concerned = set(office.declaration.groups or everybody)
         untold = sorted(concerned - told_groups[office.office])
-        outcomes.append(DeclaredOutcome(office.declaration, untold))
+        outcomes.append(DeclaredOutcome(office.declaration, office.question, untold))
     return Opening(_joined(_without_questions(draft, decided_ids), parts), outcomes)
 
 
@@ -152,8 +160,8 @@ def _decided_ids(call: Call, declared: Mapping[int, Declared], draft: WrittenEle
     districts = districts_of(draft)
     decided_ids = set[str]()
     for office, key in locate_offices(call, questions).items():
-        digest = digest_question(questions[key], districts.get(key, ()))
-        if office in declared and declared[office].question_digest == digest:
+        district = districts.get(key, ())
+        if office in declared and is_as_declared(declared[office], questions[key], district):
             decided_ids.add(questions[key].id)
     return decided_ids
 

@@ -221,8 +221,8 @@ class Declared(NamedTuple):
 
     Attributes:
         language: that of its text on the ballot.
-        question_digest: the `declarations.digest_question` of that moment.
-        nominees_digest: likewise the `declarations.digest_nominees`.
+        question: as it was at that moment, in JSON.
+        nominees_digest: the `declarations.digest_nominees` of that moment.
         key: its question's `question_key` at that moment.
         former_vote: in a meeting, the draft of its vote before the question was taken out.
         is_mailed: nothing is contested, and an officer has had it mailed to the members.
@@ -233,7 +233,7 @@ class Declared(NamedTuple):
     at_us: int
     officer: str
     language: str
-    question_digest: str
+    question: str
     nominees_digest: str
     key: str
     former_vote: str = ""
@@ -244,11 +244,13 @@ class DeclaredOutcome(NamedTuple):
     """A declaration that belongs to the result of an election or a meeting.
 
     Attributes:
+        question: as in `Declared`. A new vote on one of its seats follows it.
         untold_groups: the groups that it concerns, but whose ballots do not state it.
         key: the `question_key` of its office.
     """
 
     declaration: Declaration
+    question: str
     untold_groups: Sequence[str] = ()
     key: str = ""
 
