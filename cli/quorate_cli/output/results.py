@@ -21,12 +21,13 @@ from quorate_counting.publishing.corrections import (
     describe_dispute,
     describe_remarks,
 )
+from quorate_counting.publishing.desk_facts import Declaration
 from quorate_counting.publishing.other_rounds import describe_rounds
 from quorate_counting.publishing.parts import Phrasing, label_parts
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.question_wording import wording
+from quorate_counting.publishing.report import describe_several_winners
 from quorate_counting.publishing.sentences import CountWording, Translate, counts_label, round_step
-from quorate_counting.publishing.several_offices import describe_several_offices
 from quorate_counting.publishing.turnout import describe_counting, describe_turnout
 from quorate_counting.publishing.verdict import brief_verdict, describe_tied_winners
 
@@ -250,10 +251,14 @@ def result_lines(publication: Publication) -> Iterator[str]:
     yield from _election_lines(publication)
 
 
-def several_office_lines(publications: Sequence[Publication], set_title: str = "") -> list[str]:
+def several_office_lines(
+    publications: Sequence[Publication],
+    set_title: str = "",
+    declarations: Sequence[Declaration] = (),
+) -> list[str]:
     """Return the lines on people who have won more than one office, after an empty one."""
     parts = label_parts(publications, set_title, str)
-    sentences = describe_several_offices(parts, Phrasing(name=str))
+    sentences = describe_several_winners(parts, declarations, Phrasing(name=str))
     return ["", *sentences] if sentences else []
 
 

@@ -15,8 +15,11 @@ from quorate_client import ActionOutcome, Client, LocalError, NotDone, Unknown
 from quorate_client.errors import local_error
 from quorate_common.messages import message_of
 from quorate_counting.people import listed_question, winners_of
+from quorate_counting.publishing.desk_facts import Declaration
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.questions import Question
+from quorate_counting.registry import PLURALITY
+from quorate_office.results.declared import find_declarations
 from quorate_office.results.fetching import find_publication
 from quorate_office.results.rounds import with_later_rounds
 from quorate_office.results.seat_wording import names_vote, word_remark
@@ -67,7 +70,7 @@ class Seat:
 
     @property
     def first(self) -> Vote:
-        """The first vote. In a set, that is one part."""
+        """The first vote. In a set, that is one part, unless the seat was declared."""
         return self.holdings[0].vote
 
     @property
@@ -127,12 +130,17 @@ def read_seats(
         return [seat for seat in seats if (seat.first.name, seat.number) == own]
 
     seats = list[Seat]()
+    published = list[Publication]()
     for part in vote.parts:
         publication = publications[part.name] if publications else _read_result(client, part.name)
         if publication is not None:
+            published.append(publication)
             seats += _won_seats(
                 client, _with_title(Vote.of_election(part), publication), publication
             )
+    # A declaration's remark goes on the whole result. A meeting has none until it has ended.
+    if published and len(published) == len(vote.standing) and vote.whole == vote.name:
+        seats += _declared_seats(vote, published, find_declarations(client, folder, vote))
     if not seats:
         return []
     if not vote.is_set and (earlier := client.get_rounds(vote.name).earlier.election.name):
@@ -185,6 +193,35 @@ def _won_seats(client: Client, vote: Vote, publication: Publication) -> Iterator
             if holding.winner:
                 yield Seat(number=number, question=question, groups=vote.groups, holdings=[holding])
         seats_before += _seats_of(question)
+
+
+def _declared_seats(
+    vote: Vote, published: Sequence[Publication], declarations: Sequence[Declaration]
+) -> Iterator[Seat]:
+    """Yield the seats that were filled without a vote.
+
+    Their questions' rules are not kept. So the most votes win, under the election's own rules.
+    """
+    asked = [question for part in published for question in part.definition.questions]
+    quorums = {question.quorum for question in asked}
+    seats_before = 0 if vote.is_set else sum(map(_seats_of, asked))
+    for index, declaration in enumerate(declarations, 1):
+        question = Question(
+            id=f"declared-{index}",
+            text=declaration.text,
+            choices=tuple(declaration.elected),
+            method=PLURALITY.name,
+            seats=declaration.seats,
+            quorum=asked[0].quorum if len(quorums) == 1 else None,
+            weighted=asked[0].weighted,
+            elects_people=True,
+        )
+        groups = tuple(sorted(declaration.groups)) or vote.groups
+        for number, winner in enumerate(declaration.elected, seats_before + 1):
+            others = [name for name in declaration.elected if name != winner]
+            holding = Holding(vote=vote, winner=winner, others=others)
+            yield Seat(number=number, question=question, groups=groups, holdings=[holding])
+        seats_before += declaration.seats
 
 
 def _seats_of(question: Question) -> int:

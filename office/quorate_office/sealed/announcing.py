@@ -119,7 +119,7 @@ def announce(  # noqa: PLR0913 - the officer's answers
     # Codes may have been replaced since an earlier attempt wrote the electorate.
     if was_begun and definition.codes == LASTING_CODES:
         follow_roll(client, setup.codes())
-    note_new_vote(client, setup.file.parent, definition.title)
+    note_new_vote(client, setup.store_folder, definition.title)
     return Announcement(result, definition, await_signatures(client, definition))
 
 

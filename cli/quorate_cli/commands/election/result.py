@@ -153,13 +153,24 @@ def _tables(client: Client, vote: Vote, publications: Sequence[Publication]) -> 
             lines = [f"{part.name}: annulled: {part.annulled_because}"]
             lines += annulled_count_lines(client.get_results(part.name))
             tables.append(_encoded(lines))
-    return b"\n".join(tables) + _encoded(_office_lines(vote, publications))
+    return b"\n".join(tables) + _encoded(_office_lines(client, vote, publications))
 
 
-def _office_lines(vote: Vote, publications: Sequence[Publication]) -> list[str]:
+def _office_lines(client: Client, vote: Vote, publications: Sequence[Publication]) -> list[str]:
+    """Return the offices that this folder has declared, and who has won several."""
     from quorate_cli.output.results import several_office_lines  # noqa: PLC0415 - as `_table`
+    from quorate_office.store.database import STORE_FILE  # noqa: PLC0415
 
-    return several_office_lines(publications, vote.title if vote.is_set else "")
+    set_title = vote.title if vote.is_set else ""
+    if not Path(STORE_FILE).exists():  # only officers need the modules below
+        return several_office_lines(publications, set_title)
+    from quorate_office.nominations.declarations import describe, heading  # noqa: PLC0415
+    from quorate_office.results.declared import find_declarations  # noqa: PLC0415
+
+    declarations = find_declarations(client, Path(), vote)
+    lines = ["", heading(str)] if declarations else []
+    lines += [describe(declaration, str) for declaration in declarations]
+    return lines + several_office_lines(publications, set_title, declarations)
 
 
 def _encoded(lines: Iterable[str]) -> bytes:
@@ -191,7 +202,7 @@ def _with_names(client: Client, vote: Vote, publication: Publication, form: Form
         raise rejected("ELECTION_ANNULLED")  # since its result was read
     if form is Format.TABLE:
         names = output.roll_call_lines(roll_call, publication)
-        return _table(publication, [*names, *_office_lines(vote, [publication])])
+        return _table(publication, [*names, *_office_lines(client, vote, [publication])])
     document = json.loads(write_json(publication))
     document["roll_call"] = output.roll_call_json(roll_call, publication)
     return (json.dumps(document, indent=2) + "\n").encode()
