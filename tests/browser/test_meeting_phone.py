@@ -63,26 +63,24 @@ def test_a_holder_votes_through_a_dead_server_and_a_lost_network(
     expect(page.locator("h2")).to_have_text("You are checked in")
     meeting.give_proxy(away, holder)
     vote = meeting.open()
-    own, proxy = page.locator(".ballot").first, page.locator(".ballot.proxy")
+    card = page.locator(".ballot")
+    own, proxy = card.locator(".row").first, card.locator(".proxy")
     expect(proxy.locator("h3")).to_contain_text(f"For {away.name}")
     assert not barriers(page, "meeting-ballot", "dark", "phone")
-    expect(own.get_by_role("button")).to_have_count(0)  # a row has it once an answer is chosen
-    page.get_by_role("button", name="Cast for all").click()
-    expect(page.locator(".all-ballots")).to_contain_text("Choose your answer first.")
+    proxy.get_by_label("No", exact=True).check()
+    card.get_by_role("button", name="Cast 2 ballots").click()
+    expect(own).to_contain_text("Choose your answer first.")
+    assert site.cast(vote) == 0
     assert not window.complaints
 
-    proxy.get_by_label("No", exact=True).check()
+    own.get_by_label("Yes").check()
     with DEATHS["this web server is killed"](site):
-        own.get_by_label("Yes").check()
-        own.get_by_role("button").click()
-        expect(own).to_contain_text("The ballot is counted.")
-
         window.context.set_offline(True)
         expect(page.locator("#offline")).to_be_visible()
-        proxy.get_by_role("button").click()
-        expect(proxy).to_contain_text("Not confirmed yet")
+        card.get_by_role("button").click()
+        expect(card).to_contain_text("Not confirmed yet")
         window.context.set_offline(False)
-        expect(proxy).to_contain_text("The ballot is counted.")
+        expect(page.locator(".total.done")).to_have_text("Ballots cast: 2 of 2.")
         expect(page.locator("#offline")).to_be_hidden()
 
         site.close(vote)
@@ -91,10 +89,11 @@ def test_a_holder_votes_through_a_dead_server_and_a_lost_network(
         assert not barriers(page, "meeting-result", "phone")
 
         vote = meeting.open(KINDS[2])
-        own.get_by_label("Next rank: jetty").click()
-        own.get_by_text("Cast my ballot").click()
-        expect(own).to_contain_text("The ballot is counted.")
-        assert site.cast(vote) == 1
+        card.get_by_text("The same answer for all").click()
+        card.locator(".for-all").get_by_label("Next rank: jetty").click()
+        card.get_by_role("button", name="Cast 2 ballots").click()
+        expect(page.locator(".total.done")).to_have_text("Ballots cast: 2 of 2.")
+        assert site.cast(vote) == 2
     window.context.close()
 
 
@@ -196,19 +195,18 @@ def test_a_holder_casts_secret_ballots_only_under_the_links_fingerprint(
     expect(other.page.locator(".ballot .flaw")).to_contain_text("fingerprint")
     expect(other.page.get_by_text("Cast my ballot")).to_be_hidden()
     other.context.close()
-    expect(page.get_by_label("Yes")).to_have_count(4)  # one is for all
+    expect(page.get_by_label("Yes")).to_have_count(3)
     expect(page.locator(".browser-warning")).to_be_hidden()
     assert not barriers(page, "meeting-secret", "phone")
-    own = page.locator(".ballot").first
-    own.get_by_label("Yes").check()
-    own.get_by_label("Your code").fill(misled.code)
-    own.get_by_role("button").click()
-    expect(own).to_contain_text("That is not your code")
-    own.get_by_label("Your code").fill(holder.code)
-    for ballot in page.locator(".ballot").all():
-        ballot.get_by_label("Yes").check()
-        ballot.get_by_role("button").click()
-        expect(ballot).to_contain_text("The secret ballot is cast.")
+    card = page.locator(".ballot")
+    for answer in page.get_by_label("Yes").all():
+        answer.check()
+    card.get_by_label("Your code").fill(misled.code)
+    card.get_by_role("button", name="Cast 3 ballots").click()
+    expect(card).to_contain_text("That is not your code")
+    card.get_by_label("Your code").fill(holder.code)
+    card.get_by_role("button", name="Cast 3 ballots").click()
+    expect(card.get_by_text("The secret ballot is cast.")).to_have_count(3)
     sent = " ".join(request.post_data or "" for request in window.sent)
     assert "q0=" not in sent
     assert holder.code not in sent
@@ -243,13 +241,14 @@ def test_a_holder_spreads_secret_votes_for_all_and_finds_them_in_the_count(
     vote = meeting.prepare(board, secret=True)
     assert site.office(lambda client: secret.open_secret_vote(client, tmp_path, meeting.name, vote))
 
-    for_all = page.locator(".all-ballots")
+    for_all = page.locator(".for-all")
+    for_all.get_by_text("The same answer for all").click()
     for_all.get_by_label("No answer (blank)").check()
     for name in ("Cyn", "Cyn", "Ann"):
         for_all.get_by_role("button", name=f"One vote more: {name}").click()
     expect(for_all).to_contain_text("Votes left: 0 of 3")
     assert not barriers(page, "meeting-secret-cumulative", "phone")
-    page.get_by_role("button", name="Cast for all").click()
+    page.get_by_role("button", name="Cast 3 ballots").click()
     expect(page.get_by_text("cast: 3 of 3")).to_be_visible()
 
     site.close(vote)
@@ -281,9 +280,10 @@ def test_a_phone_casts_a_written_name_in_secret_and_checks_its_review(
     vote = meeting.prepare(Question.from_json(asked | {"write_ins": True}), secret=True)
     assert site.office(lambda client: secret.open_secret_vote(client, tmp_path, meeting.name, vote))
 
-    page.locator(".all-ballots").get_by_label("Another person's name").fill("zoe park")
+    page.get_by_text("The same answer for all").click()
+    page.locator(".for-all").get_by_label("Another person's name").fill("zoe park")
     assert not barriers(page, "meeting-secret-write-in", "phone")
-    page.get_by_role("button", name="Cast for all").click()
+    page.get_by_role("button", name="Cast 3 ballots").click()
     expect(page.get_by_text("cast: 3 of 3")).to_be_visible()
     assert "zoe" not in " ".join(request.post_data or "" for request in window.sent)
 
@@ -328,10 +328,6 @@ def test_a_weighted_ballot_among_equal_weights_names_only_the_key_holder_as_a_ri
     window = Window(chromium, member.site_url)
     page = window.page
     follow_link(page, meeting, member, charter.fingerprint.replace("-", ""))
-    plain = meeting.open(weighted=True)
-    expect(page.get_by_label("Yes")).to_be_visible()
-    expect(page.get_by_text("can reveal how you voted")).to_have_count(0)  # all have one weight
-    site.office(lambda client: client.close_election(plain))
     vote = meeting.prepare(secret=True, weighted=True, count_every_ballot=True)
     assert site.office(lambda client: secret.open_secret_vote(client, tmp_path, meeting.name, vote))
     expect(page.get_by_text("an officer or whoever runs the servers could")).to_be_visible()
@@ -409,33 +405,6 @@ def test_warning_of_a_missing_library_goes_once_it_has_arrived(
     expect(page.get_by_label("Yes")).to_be_visible()
     expect(warning).to_be_hidden()
     window.context.close()
-
-
-@pytest.mark.extended
-def test_holder_casts_different_answers_with_one_button(chromium: Browser, site: Council) -> None:
-    meeting = Assembly(site)
-    holder = site.someone()
-    meeting.admit(holder)
-    for _ in range(2):
-        meeting.give_proxy(site.someone(), holder)
-    vote = meeting.open()
-    window = Window(chromium, holder.site_url)
-    page = window.page
-    follow_link(page, meeting, holder)
-    together = page.get_by_role("button", name="Cast these ballots")
-    expect(together).to_have_count(0)
-
-    ballots = page.locator(".ballot")
-    for index, answer in enumerate(("Yes", "No", "Abstain")):
-        ballots.nth(index).get_by_label(answer, exact=True).check()
-    expect(together).to_have_text("Cast these ballots (3/3)")
-    assert not barriers(page, "meeting-different-answers", "phone")
-    together.click()
-    expect(page.locator(".total")).to_have_text("Ballots cast: 3 of 3.")
-    expect(together).to_have_count(0)
-    site.close(vote)
-    assert site.results(vote)[0].counts == (1, 1, 1)
-    assert not window.complaints
 
 
 @pytest.mark.extended

@@ -195,10 +195,9 @@ def test_a_phone_and_a_teller_finish_a_meeting_without_an_opened_vote(chromium, 
     vote = run(lambda: hall.prepare(motion, weighted=True, count_every_ballot=True))
     election_hash = run(hall.open, vote)
     for index in range(2):
-        ballot = page.locator(".ballot").nth(index)
-        ballot.get_by_label("No", exact=True).check()
-        ballot.get_by_role("button").click()
-        expect(ballot).to_contain_text("The secret ballot is cast.")
+        page.locator(".row").nth(index).get_by_label("No", exact=True).check()
+    page.get_by_role("button", name="Cast 2 ballots").click()
+    expect(page.get_by_text("The secret ballot is cast.")).to_have_count(2)
     assert run(hall.cast, vote, "ada", 0).is_cast
     opened = run(client.get_meeting, hall.name).vote(vote)
     run(lambda: votes.close_vote(client, opened, accepts=lambda _: True))

@@ -196,21 +196,18 @@ def test_a_holder_casts_forty_proxies_at_once_through_a_lost_network(
     club.meet("holder")
     club.admit("Hal", "Mia", "Tom")
     cards = [club.give_proxy(member, "Hal") for member in AWAY]
-    page, together = window.page, window.page.locator(".all-ballots")
+    page = window.page
+    card = page.locator(".ballot")
+    for_all = card.locator(".for-all")
     club.link(page, "Hal")
     vote = club.prepare(draft_of(motion(LONG)))
     club.open(vote)
-    press(page, "Cast for all")
-    expect(together).to_contain_text("Choose your answer first.")
-    apart = page.locator(f".ballot[data-card='{cards[0]}']")
-    apart.get_by_text("Vote separately").click()
-    apart.get_by_label("No", exact=True).check()
-    press(page, "Cast for all")
-    expect(apart).to_contain_text("Cast it first")
-    apart.get_by_role("button").click()
+    press(page, "Cast 41 ballots")
+    expect(card).to_contain_text("Choose your answer first.")
+    card.locator(f"[data-card='{cards[0]}']").get_by_label("No", exact=True).check()
     club.mark(vote, cards[1])
     expect(page.locator(".on-paper")).to_contain_text("this ballot is cast on paper")
-    expect(together.locator("[data-card]:visible")).to_have_count(39)
+    expect(card.get_by_role("button")).to_have_text("Cast 40 ballots")
     assert page.inner_text("main").count("The owners resolve") == 1
     assert not barriers(page, "one-phone-for-all", "phone")
 
@@ -218,13 +215,13 @@ def test_a_holder_casts_forty_proxies_at_once_through_a_lost_network(
 
     def lose_answers(route) -> None:
         sent.append(route.fetch())
-        return route.abort() if 10 <= len(sent) < 25 else route.fulfill(response=sent[-1])
+        return route.abort() if len(sent) < 3 else route.fulfill(response=sent[-1])
 
     page.route("**/meeting/cast*", lose_answers)
-    together.get_by_label("Yes").check()
-    press(page, "Cast for all")
-    expect(together).to_contain_text("Ballots cast: 40 of 40.")
-    expect(page.locator(".ballot .cast.done")).to_have_count(40)
+    for_all.get_by_label("Yes").check()
+    press(page, "Cast 40 ballots")
+    expect(card).to_contain_text("Ballots cast: 40 of 40.")
+    expect(page.locator(".row .cast.done")).to_have_count(40)
     save_picture(page, "phone/one-phone-all-cast")
     club.site.close(vote)
     expect(page.locator("#meeting")).to_contain_text("The count waits for the paper ballots")
@@ -235,12 +232,12 @@ def test_a_holder_casts_forty_proxies_at_once_through_a_lost_network(
     page.evaluate("localStorage.clear()")  # so the code is typed, and must be looked up only once
     page.reload()
     vote = club.open_secret("Sell the boat?")
-    together.get_by_label("Yes").check()
-    together.get_by_label("Your code").fill(club.codes["Hal"])
-    expect(together).to_contain_text("The tellers know those papers")
+    for_all.get_by_label("Yes").check()
+    card.get_by_label("Your code").fill(club.codes["Hal"])
+    expect(card).to_contain_text("The tellers know those papers")
     assert not barriers(page, "one-phone-secret-for-all", "phone")
-    press(page, "Cast for all")
-    expect(together).to_contain_text("Ballots cast: 41 of 41.")
+    press(page, "Cast 41 ballots")
+    expect(card).to_contain_text("Ballots cast: 41 of 41.")
     assert club.site.cast(vote) == 41
 
 
@@ -266,10 +263,11 @@ def test_a_guest_has_only_the_ballots_of_their_proxies(club: Club, window: Windo
     expect(page.locator("#meeting")).to_contain_text("You are checked in")
     vote = club.open_secret("Sell the boat?")
     expect(page.locator(".ballot h3")).to_contain_text([f"For {name}" for name in AWAY[:2]])
-    page.locator(".all-ballots").get_by_label("Yes").check()
+    for row in page.locator(".row").all():
+        row.get_by_label("Yes").check()
     assert not barriers(page, "one-phone-guest", "phone")
-    press(page, "Cast for all")
-    expect(page.locator(".all-ballots")).to_contain_text("Ballots cast: 2 of 2.")
+    press(page, "Cast 2 ballots")
+    expect(page.locator(".ballot")).to_contain_text("Ballots cast: 2 of 2.")
     expect(page.locator("#meeting > .note")).to_have_count(0)
     assert club.site.cast(vote) == 2
 

@@ -424,8 +424,9 @@ def test_a_phone_checks_between_votes_and_keeps_its_alarm(chromium, council, tmp
     with page.expect_event("requestfailed", lambda of: "/sealed/record" in of.url):
         following = meeting.open()
     page.unroute_all()
-    page.locator(".all-ballots").get_by_label("Yes").check()
-    page.get_by_role("button", name="Cast for all").click()
+    for index in range(2):
+        page.get_by_label("Yes").nth(index).check()
+    page.get_by_role("button", name="Cast 2 ballots").click()
     expect(page.get_by_text("Ballots cast: 2 of 2")).to_be_visible()
     assert downloads(window) == 1
     with page.expect_worker():

@@ -355,8 +355,8 @@ def test_a_holders_answers_stay_with_their_ballots_and_their_vote(council, page,
     meeting.give_proxy(council.someone(), holder)
     vote = meeting.open()
     page.goto(f"{holder.site_url}/?link=1&meeting={meeting.name}#code={holder.code}")
-    own = page.locator(".ballot").first
-    proxy = page.locator(".ballot.proxy")
+    own = page.locator(".row").first
+    proxy = page.locator(".row.proxy")
     own.wait_for()
     if not has_webcrypto:
         page.add_init_script("delete Crypto.prototype.subtle")
@@ -367,7 +367,7 @@ def test_a_holders_answers_stay_with_their_ballots_and_their_vote(council, page,
     page.reload()
     expect(own.get_by_label("Yes")).to_be_checked()
     expect(proxy.get_by_label("No", exact=True)).to_be_checked()
-    expect(page.get_by_role("button", name="Cast these ballots")).to_be_visible()
+    expect(page.get_by_role("button", name="Cast 2 ballots")).to_be_visible()
 
     council.close(vote)
     keeps_nothing(page)

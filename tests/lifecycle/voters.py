@@ -23,7 +23,7 @@ from quorate_record.crypto.onion import seal_ballot
 from quorate_record.formats import signed_messages
 from quorate_record.formats.charter import Charter
 from quorate_record.meetings import card_name
-from support.pages.parsing import Reader
+from support.pages.parsing import Form, Reader
 from support.pages.scriptless_voter import CAST, CHECK
 
 _COUNTED = re.compile(
@@ -64,6 +64,17 @@ def answer_fields(name, answer):
     if isinstance(answer, tuple):
         return {f"{name}.{index}": str(number) for index, number in enumerate(answer)}
     return {name: str(answer)}
+
+
+def _row_of(form, card):
+    """Return a row of a holder's card as a form of its own."""
+
+    def of_row(fields):
+        others = re.compile(rf"cards$|all-|c(?!{card}-)\d+-")
+        kept = {name: values for name, values in fields.items() if not others.match(name)}
+        return {name.removeprefix(f"c{card}-"): values for name, values in kept.items()}
+
+    return Form("/meeting/cast", of_row(form.fields) | {"card": [card]}, of_row(form.offered))
 
 
 class Voter:
@@ -119,14 +130,15 @@ class Voter:
         return page
 
     def meeting_ballots(self, meeting):
-        """Return the forms of the ballots that the meeting's page has."""
+        """Return a form for each ballot on the meeting's page, as if it were the only one."""
         self._log_in()
         _, page = self._request(f"/meeting?name={meeting.name}")
         if "/meeting/cast" not in page:
             return []
-        ballots = [form for form in Reader(page).forms if form.action == "/meeting/cast"]
-        # A holder also has a form that casts all their cards at once.
-        return [form for form in ballots if len(form.fields["card"]) == 1]
+        [form] = [form for form in Reader(page).forms if form.action.startswith("/meeting/cast")]
+        if "cards" not in form.fields:
+            return [form]
+        return [_row_of(form, card) for card in form.fields["cards"]]
 
     def instructions(self, portal, meeting):
         """Return the instructions for this holder's proxies, by card and then by vote."""

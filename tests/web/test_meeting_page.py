@@ -24,11 +24,12 @@ from support.pages.meeting import ROOF, Assembly, Stream
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 ID = "5a" * 16
+CAST_THREE = "Cast 3 ballots"
 
 
 def test_a_holder_without_scripts_checks_in_and_votes_twice_by_reloading(council: Council) -> None:
     meeting, holder, away = Assembly(council), council.someone(), council.someone()
-    meeting.give_proxy(away, holder)
+    card = meeting.give_proxy(away, holder)
     page = holder.follow(holder.log_in(), "Go to the meeting: General meeting")
     session = decode_session(decode_value(holder.cookies["quorate"]))
     assert session.ends.timestamp() > time.time() + 6 * 3600
@@ -40,17 +41,15 @@ def test_a_holder_without_scripts_checks_in_and_votes_twice_by_reloading(council
     vote = meeting.open()
     assert holder.get(f"/ballot?{urlencode({'name': vote})}").title == "General meeting"
     page = holder.follow(page, "Update this page")
-    empty = holder.press(page, CAST)
+    empty = holder.press(page, "Cast 2 ballots")
     assert (empty.status, council.cast(vote)) == (422, 0)
-    assert "Choose your answer first." in empty.text
+    assert empty.text.count("Choose your answer first.") == 2
     for _ in range(2):
-        counted = holder.press(page, CAST, {"q0": "0"})
-        assert counted.text.count("The ballot is counted.") == 1
-    changed = holder.press(page, CAST, {"q0": "1"})
+        counted = holder.press(page, "Cast 2 ballots", {"c0-q0": "0", f"c{card}-q0": "0"})
+        assert counted.text.count("The ballot is counted.") == 2
+    changed = holder.press(page, "Cast 2 ballots", {"c0-q0": "1", f"c{card}-q0": "1"})
     assert changed.status == 409
     assert "A ballot was cast already" in changed.text
-    both = holder.press(counted, f"Cast for {away.name}", {"q0": "0"})
-    assert both.text.count("The ballot is counted.") == 2
 
     arrived = away.press(meeting.enter(away), "Check in")
     assert "the holder of your proxy casts your ballot" in arrived.text
@@ -59,47 +58,40 @@ def test_a_holder_without_scripts_checks_in_and_votes_twice_by_reloading(council
     eventually(lambda: "Adopted" in holder.get(meeting.page).text, "the outcome shows")
 
 
-def test_a_holder_without_scripts_casts_the_same_answer_for_all(council: Council) -> None:
-    meeting, holder, *away = Assembly(council), *(council.someone() for _ in range(3))
-    meeting.admit(holder)
-    for member in away:
-        meeting.give_proxy(member, holder)
-    vote = meeting.open()
+def test_a_holder_without_scripts_elects_the_same_candidate_for_all_but_one(
+    council: Council,
+) -> None:
+    meeting, holder, members = holder_of_three(council)
+    _, apart, _ = members
+    vote = meeting.open(KINDS[1])
     page = meeting.enter(holder)
-    assert f"is cast for: Yourself {away[0].name} {away[1].name}" in page.text
-    assert page.form("/meeting/cast").fields["card"] == ["0"], "a released form is one ballot"
-    assert holder.press(page, "Cast for all").status == 422
-    rest = holder.press(page, f"Cast for {away[0].name}", {"q0": "1"})
-    assert f"is cast for: Yourself {away[1].name}" in rest.text
     for _ in range(2):
-        done = holder.press(rest, "Cast for all", {"q0": "0"})
+        done = holder.press(page, CAST_THREE, {"all-q0": "0", f"c{apart}-q0": "1"})
         assert (done.status, done.text.count("The ballot is counted.")) == (200, 3)
-    assert ROOF.text in done.text.partition("Agenda")[0]
-    assert "A ballot was cast already" in holder.press(page, "Cast for all", {"q0": "0"}).text
+    assert KINDS[1].text in done.text.partition("Agenda")[0]
     council.close(vote)
     assert council.results(vote)[0].counts[:2] == (2, 1)
 
 
-def test_a_form_for_all_says_which_ballots_are_done_and_can_be_sent_again(
+def test_a_card_says_which_ballots_are_done_and_can_be_sent_again(
     council: Council, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    meeting, holder, *away = Assembly(council), *(council.someone() for _ in range(3))
-    meeting.admit(holder)
-    cards = [meeting.give_proxy(member, holder) for member in away]
+    meeting, holder, members = holder_of_three(council)
     vote, cast_vote = meeting.open(), ClusterClient.cast_vote
+    answers = {f"c{card}-q0": "1" for card in members}
 
     async def lose_cards(client, *args, card, **options):
-        if card in cards:
+        if card:
             raise Unknown("lost", b"")
         return await cast_vote(client, *args, card=card, **options)
 
     with web_app(Profile.load(council.cluster.folder)) as holder.site_url:
         with monkeypatch.context() as broken:
             broken.setattr(ClusterClient, "cast_vote", lose_cards)
-            partly = holder.press(meeting.enter(holder), "Cast for all", {"q0": "1"})
+            partly = holder.press(meeting.enter(holder), CAST_THREE, answers)
         assert (partly.status, partly.text.count("The ballot is counted.")) == (503, 1)
         assert "Not every ballot is confirmed" in partly.text
-        assert holder.press(partly, "Cast for all").text.count("The ballot is counted.") == 3
+        assert holder.press(partly, "Cast 2 ballots").text.count("The ballot is counted.") == 3
     council.close(vote)
     assert council.results(vote)[0].counts[:2] == (0, 3)
 
@@ -116,34 +108,75 @@ def holder_of_three(council: Council):
     return meeting, holder, members
 
 
-def test_holder_without_scripts_casts_different_answers_with_one_button(council: Council) -> None:
+def test_a_card_with_an_unanswered_row_casts_nothing_and_keeps_its_answers(
+    council: Council,
+) -> None:
     meeting, holder, members = holder_of_three(council)
+    _, second, third = members
     vote = meeting.open()
     page = meeting.enter(holder)
-    empty = holder.press(page, "Cast these ballots")
-    assert (empty.status, council.cast(vote)) == (422, 0)
-    assert "No ballot was cast." in empty.text
+    assert "The same answer for all" not in page.text
+    refused = holder.press(page, CAST_THREE, {"c0-q0": "0", f"c{second}-q0": "1"})
+    assert (refused.status, council.cast(vote)) == (422, 0)
+    assert "No ballot was cast." in refused.text
+    assert f"For {members[third].name} Choose your answer first." in refused.text
 
-    answers = {f"c{card}-q0": str(choice) for choice, card in enumerate(members)}
-    for _ in range(2):
-        done = holder.press(page, "Cast these ballots", answers)
-        assert (done.status, done.text.count("The ballot is counted.")) == (200, 3)
+    done = holder.press(refused, CAST_THREE, {f"c{third}-q0": "2"})
+    assert (done.status, done.text.count("The ballot is counted.")) == (200, 3)
     council.close(vote)
     assert council.results(vote)[0].counts == (1, 1, 1)
 
 
-def test_one_button_names_the_ballots_that_it_has_not_cast(council: Council) -> None:
+def test_a_holder_who_casts_only_the_answered_ballots_reads_what_became_of_each(
+    council: Council,
+) -> None:
     meeting, holder, members = holder_of_three(council)
     _, taken, skipped = members
     vote = meeting.open()
     page = meeting.enter(holder)
-    holder.press(page, f"Cast for {members[taken].name}", {"q0": "0"})
-    partly = holder.press(page, "Cast these ballots", {"c0-q0": "1", f"c{taken}-q0": "1"})
+    with Stream(meeting, holder) as other_device:
+        other_device.post("/meeting/cast", vote=vote, card=taken, id=ID, q0=0)
+    page.form("/meeting/cast-each").fields["partly"] = ["yes"]  # the name of its second button
+    answers = {"c0-q0": "1", f"c{taken}-q0": "1"}
+    partly = holder.press(page, "Cast only the answered ballots", answers)
     assert partly.status == 409
     assert f"Counted: Your own ballot. Not counted: {members[taken].name}. A ballot" in partly.text
     assert f"Still to cast: {members[skipped].name}" in partly.text
+    assert "Cast 1 ballot" in partly.form("/meeting/cast-each").buttons
     council.close(vote)
     assert council.results(vote)[0].counts == (1, 1, 0)
+
+
+def test_a_card_keeps_the_proxies_of_the_votes_opening_and_names_a_later_one(
+    council: Council,
+) -> None:
+    meeting, holder, members = holder_of_three(council)
+    _, revoked, _ = members
+    vote = meeting.open()
+    number = meeting.number(members[revoked])
+    assert council.office(lambda client: client.revoke_proxy(meeting.name, number))
+    late = council.someone()
+    meeting.give_proxy(late, holder)
+    page = meeting.enter(holder)
+    assert f"These proxies do not count in this vote: {late.name}" in page.text
+    holder.press(page, CAST_THREE, {f"c{card}-q0": "0" for card in members})
+    assert council.cast(vote) == 3
+
+
+def test_a_program_casts_for_several_cards_and_gets_the_outcome_of_each(council: Council) -> None:
+    meeting, holder, members = holder_of_three(council)
+    own, second, third = members
+    vote = meeting.open()
+    meeting.enter(holder)
+    with Stream(meeting, holder) as stream:
+        form = {"vote": vote, "cards": list(members), "id": ID, "c0-q0": 0}
+        invalid = stream.post("/meeting/cast-each", **form, **{f"c{second}-q0": 7})
+        assert (list(invalid["ballots"]), council.cast(vote)) == ([str(second)], 0)
+        some = stream.post("/meeting/cast-each", **form)
+        assert (some["outcome"], council.cast(vote)) == ("INVALID_ANSWER", 1)
+        assert some["ballots"][str(own)]["outcome"] == "COUNTED"
+        rest = stream.post("/meeting/cast-all", vote=vote, card=[second, third], id=ID, q0=1)
+        assert (rest["outcome"], council.cast(vote)) == ("COUNTED", 3)
 
 
 def test_a_stream_sends_only_the_items_of_the_agenda_that_change(council: Council) -> None:

@@ -19,7 +19,6 @@ from collections import defaultdict
 from collections.abc import Generator, Hashable, Iterable, Mapping
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field, replace
-from functools import cached_property
 from typing import NamedTuple
 
 from quorate_client import (
@@ -38,7 +37,6 @@ from quorate_client import (
 from quorate_counting.decision import awaits_casting_vote
 from quorate_counting.publishing.publication import Publication
 from quorate_office.publishing import read_publication
-from quorate_record import anonymity
 from quorate_record.meetings import Proxy
 from quorate_web.server.attachments import AttachmentCache
 from quorate_web.server.cluster import ClusterClient
@@ -114,14 +112,6 @@ class Snapshot:
         """Return the weight of a member's or a card's ballot in the current vote."""
         entitled = self.meeting.entitled
         return entitled.weight_of(number) if entitled else 1
-
-    @cached_property
-    def rare_weights(self) -> frozenset[int]:
-        """The weights whose votes the totals of the current vote could reveal."""
-        entitled = self.meeting.entitled
-        if entitled is None:
-            return frozenset()
-        return frozenset(anonymity.rare_weights(anonymity.people_by_weight(entitled)))
 
     @property
     def vote(self) -> MeetingVote | None:

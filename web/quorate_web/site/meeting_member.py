@@ -19,6 +19,11 @@ class Ballot(NamedTuple):
     voted: bool
     on_paper: bool = False
 
+    @property
+    def is_pending(self) -> bool:
+        """Whether it is still to be cast on the phone."""
+        return not (self.voted or self.on_paper)
+
 
 class Standing(NamedTuple):
     """All that is personal on a member's page. Members with equal standings share a rendering.

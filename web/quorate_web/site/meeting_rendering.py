@@ -5,7 +5,7 @@ of the same language and standing, and is cached in the snapshot or scene that i
 """
 
 import json
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
 
@@ -16,7 +16,7 @@ from quorate_counting.publishing.sentences import Translate
 from quorate_office.letters.proxy_form import wording_digest
 from quorate_office.meetings import amendments
 from quorate_office.meetings.overview import CountedVote, describe_notes
-from quorate_office.meetings.votes import title_for
+from quorate_office.meetings.subjects import subject_of
 from quorate_office.meetings.weighting import describe_weighting
 from quorate_office.votes.agenda_numbers import amended_number, vote_numbers
 from quorate_proto.signing.encoding import to_base64
@@ -37,8 +37,6 @@ class OpenBallot:
     papers: Sequence[BallotQuestion]
     statements: Mapping[str, str]
     is_weighted: bool
-    rare_weights: Collection[int]
-    """The weights that so few people have that the result could reveal their votes."""
     opening: str
     """The hash of the vote's definition, which differs if it is annulled and opened again."""
 
@@ -118,7 +116,7 @@ def now_panel(ctx: RequestContext, snapshot: Snapshot, standing: Standing) -> No
         paper_until=paper_until,
         amendment_notes=lambda shown: _amendment_notes(snapshot, shown, gettext),
         wording_digest=wording_digest,
-        subject_of=_subject,
+        subject_of=subject_of,
     )
 
 
@@ -149,7 +147,6 @@ def _open_ballot(snapshot: Snapshot, standing: Standing) -> OpenBallot | None:
         papers=lay_out(definition, standing.seed, details.withdrawn),
         statements=snapshot.scene.statements,
         is_weighted=any(definition.is_weighted(question) for question in definition.questions),
-        rare_weights=snapshot.rare_weights,
         opening=details.election.definition_hash.hex(),
     )
 
@@ -176,14 +173,6 @@ def _check_attributes(vote: MeetingVote | None, result: Publication | None) -> d
         "data-result": result.content_with_recounts,
         "data-title": vote.draft.title,
     }
-
-
-def _subject(draft: VoteDraft) -> str:
-    """Return what a vote's title says beyond the wording of its only question."""
-    first, *others = draft.questions
-    if others:
-        return draft.title
-    return draft.title.removesuffix(first.text).removesuffix(title_for(first.text)).rstrip(": ")
 
 
 def rendered_agenda(ctx: RequestContext, snapshot: Snapshot) -> Agenda:

@@ -1,15 +1,13 @@
 // Fills in a holder's ballots with the members' instructions, which the portal has, and asks before
 // one is cast against its instruction. The tab keeps them until their vote is over, in case the portal fails.
-import { fillIn } from "/booth/form/fill.js";
 import { focusAndAnnounce } from "/booth/ui/announce.js";
-import { dropAnswers } from "/looks/meeting-unsent.js";
+import { allIn, answersOf, dropAnswers, pendingRows, setAnswers } from "/looks/meeting-rows.js";
 
 /**
  * @typedef {object} Instruction
  * @property {string} wording the digest of the vote's wording, or "" if it is for an earlier one
  * @property {string} text the answers in words
  * @property {Record<string, string[]>} fields the answers as the fields of a ballot
- * @property {boolean} whole whether it answers every question
  * @property {string} [earlier] the wording that the member saw, if it has changed
  * @property {string} [title] the title of the vote
  */
@@ -28,7 +26,8 @@ try {
   // storage is blocked
 }
 
-export const awaitsInstructions = () => fetchState === "pending" && root.querySelector(".instructed") !== null;
+/** Wait for the portal's first answer, if this form may get instructions. @param {Element} form */
+export const instructionsArrived = (form) => (form.matches("[data-e]") || !form.querySelector(".proxy") ? null : firstAttempt);
 
 /** @param {typeof known} instructions */
 export function keepInstructions(instructions) {
@@ -46,9 +45,8 @@ export function keepInstructions(instructions) {
  *
  * @param {{vote: string, state: string, holds: number, ballots: {card: number}[]}} now
  * @param {string} session
- * @param {() => void} onChange
  */
-export function followInstructions(now, session, onChange) {
+export function followInstructions(now, session) {
   const isHolder = now.state !== "ended" && (now.holds || now.ballots.some((each) => each.card));
   const step = texts.portal && isHolder ? `${now.vote} ${now.state} ${now.holds}` : "";
   if (["counting", "result"].includes(now.state)) for (const each of Object.values(known)) delete each[now.vote];
@@ -61,7 +59,6 @@ export function followInstructions(now, session, onChange) {
     if (found) keepInstructions(found);
     else setTimeout(load, RETRY_MS);
     show();
-    onChange();
   };
   if (askedFor !== step) {
     [askedFor, fetchState] = [step, "pending"];
@@ -87,51 +84,40 @@ export async function fetchInstructions(fields) {
 }
 
 /**
- * Return the ballot of a proxy in the open vote, with its instruction. `fits`: that is for this wording.
+ * Return the instruction for a row of the open vote. `fits`: it is for this wording.
  *
- * @param {HTMLFormElement} form
+ * @param {HTMLElement} row
  */
-function proxyBallotOf(form) {
-  const panel = /** @type {HTMLElement | null} */ (root.querySelector(".instructed"));
-  const element = /** @type {HTMLElement | null} */ (form.closest(".ballot.proxy"));
-  if (!panel || !element || element.dataset.vote !== panel.dataset.vote) return null;
-  const { card = "", vote = "", name = "" } = element.dataset;
-  const given = /** @type {Instruction | undefined} */ (known[card]?.[vote]);
-  return { element, card, name, given, fits: given?.wording === panel.dataset.wording };
+function instructionOf(row) {
+  const [panel] = allIn(root, ".instructions");
+  const vote = row.closest(".ballot")?.getAttribute("data-vote");
+  if (!vote || vote !== panel?.dataset.vote) return null;
+  const given = known[String(row.dataset.card)]?.[vote];
+  return given ? { ...given, fits: given.wording === panel.dataset.wording } : null;
 }
 
 function show() {
-  const panel = root.querySelector(".instructed");
-  if (!panel) return;
-  const lines = [];
-  const warnings = [];
+  const [status] = allIn(root, ".instructions .unknown");
+  if (!status) return;
+  const rows = pendingRows(root).filter((row) => row.matches(".proxy") && !row.closest("[data-sending]"));
   const amended = [];
-  let isUnknown = false;
-  for (const form of root.querySelectorAll("form")) {
-    const ballot = proxyBallotOf(form);
-    if (!ballot || "sending" in form.dataset) continue;
-    const { card, name, given, fits } = ballot;
-    const text = given ? (fits ? texts.instruction : texts.amended).replace("{}", () => given.text) : "";
-    const note = /** @type {HTMLElement} */ (ballot.element.querySelector(".instruction"));
-    isUnknown ||= !known[card];
+  for (const row of rows) {
+    const given = instructionOf(row);
+    const text = given ? (given.fits ? texts.instruction : texts.amended).replace("{}", () => given.text) : "";
+    const [note] = allIn(row, ".instruction");
     if (note.textContent !== text) {
       Object.assign(note, { textContent: text, hidden: !text });
-      prefill(form, fits ? given : undefined);
+      prefill(row);
     }
-    if (!given) continue;
-    if (!fits) amended.push({ name, earlier: given.earlier });
-    else if (form.dataset.instructed === "decide") warnings.push(`${name} – ${text}`);
-    const textContent = `${name}${texts.colon} ${given.text}`;
-    const line = Object.assign(document.createElement("li"), { textContent, dir: "auto" });
-    line.dataset.card = card;
-    lines.push(line);
+    if (given && !given.fits) amended.push({ name: String(row.dataset.name), earlier: given.earlier });
   }
-  panel.querySelector("ul")?.replaceChildren(...lines);
   showAmendment(amended);
-  const status = /** @type {HTMLElement} */ (root.querySelector(".to-decide"));
-  if (fetchState === "pending") warnings.push(texts.loading);
-  else if (isUnknown || fetchState === "failed") warnings.push(isUnknown ? texts.notLoaded : texts.stale);
-  Object.assign(status, { textContent: warnings.join("\n"), hidden: !warnings.length });
+
+  let warning = "";
+  if (fetchState === "pending") warning = texts.loading;
+  else if (rows.some((row) => !known[String(row.dataset.card)])) warning = texts.notLoaded;
+  else if (fetchState === "failed") warning = texts.stale;
+  Object.assign(status, { textContent: warning, hidden: !warning });
 }
 
 /**
@@ -145,8 +131,6 @@ function showAmendment(ballots) {
     note.hidden = true;
     return;
   }
-  // The holder should see each member's instruction before casting one answer for all.
-  if (note.hidden && !root.querySelector(".apart")) root.querySelector(".all-ballots")?.removeAttribute("open");
   note.hidden = false;
   const wordings = new Set(ballots.map((ballot) => ballot.earlier));
   const lines = [];
@@ -159,101 +143,69 @@ function showAmendment(ballots) {
   /** @type {HTMLElement} */ (note.lastElementChild).textContent = lines.join("\n");
 }
 
-/**
- * Put an instruction into a form, unless the holder has begun to answer it.
- *
- * @param {HTMLFormElement} form
- * @param {Instruction | undefined} given
- */
-function prefill(form, given) {
-  const isFilled = !("changed" in form.dataset) && fill(form, given?.fields ?? {});
-  if (!given) {
-    form.dataset.instructed = "";
-  } else if (isFilled && given.whole) {
-    form.dataset.instructed = answersOf(form);
-  } else {
-    form.dataset.instructed = "decide";
-    form.closest("details")?.setAttribute("open", "");
-  }
+/** Enter a row's instruction, unless the holder has begun to answer it. @param {HTMLElement} row */
+function prefill(row) {
+  const given = instructionOf(row);
+  row.toggleAttribute("data-instructed", Boolean(given?.fits));
+  if (!row.matches("[data-changed]")) setAnswers(row, given?.fits ? entriesOf(given) : []);
+}
+
+/** @param {Instruction} given @returns {import("/booth/form/fill.js").Entry[]} */
+function entriesOf({ fields }) {
+  return Object.entries(fields).flatMap(([name, values]) => values.map((value) => /** @type {[string, string]} */ ([name, value])));
 }
 
 /**
- * Return whether a ballot may be cast now. If it goes against an instruction, ask the holder first.
+ * Return whether these rows may be cast now. If some go against an instruction, ask the holder first.
  *
  * @param {HTMLFormElement} form
+ * @param {HTMLElement[]} rows
  * @param {HTMLElement | null} pressed the button that has submitted the form
- * @param {() => void} onChange
  */
-export async function mayCast(form, pressed, onChange) {
+export function mayCast(form, rows, pressed) {
   const isConfirmed = Boolean(pressed?.closest(".against"));
-  if (!isConfirmed && proxyBallotOf(form)) await firstAttempt; // a quick holder is asked too
   form.querySelector(".against")?.remove();
-  const ballot = proxyBallotOf(form);
-  const given = ballot?.given;
-  if (isConfirmed || !given || !ballot.fits || isFollowed(form, given)) return true;
+  const contrary = rows.filter(isContrary);
+  if (isConfirmed || contrary.length === 0) return true;
 
   const template = /** @type {HTMLTemplateElement} */ (document.getElementById("against"));
   const question = /** @type {HTMLElement} */ (template.content.children[0].cloneNode(true));
-  const [text, back] = /** @type {Iterable<HTMLElement>} */ (question.children);
-  text.textContent = texts.against.replace(/\{name\}|\{answer\}/g, (place) => (place === "{name}" ? ballot.name : given.text));
+  const [text, back, confirm] = allIn(question, "*");
+  const [button] = allIn(form, "button.main");
+  const sentences = contrary.map((row) =>
+    texts.against.replace(/\{name\}|\{answer\}/g, (place) => String(place === "{name}" ? row.dataset.name : instructionOf(row)?.text)),
+  );
+  text.textContent = sentences.join("\n");
+  if (pressed?.getAttribute("name") === "partly") confirm.setAttribute("name", "partly");
   back.addEventListener("click", () => {
     question.remove();
-    delete form.dataset.changed;
-    dropAnswers(form);
-    prefill(form, given);
-    onChange();
-    /** @type {HTMLElement} */ (form.querySelector(":scope > button")).focus();
+    for (const row of contrary) {
+      delete row.dataset.changed;
+      dropAnswers(row);
+      prefill(row);
+    }
+    button.focus();
   });
-  form.addEventListener("change", () => question.remove(), { once: true });
-  form.append(question);
+  button.before(question);
   focusAndAnnounce(text);
   question.scrollIntoView({ block: "nearest" });
   return false;
 }
 
-/**
- * Return whether a form has the instructed answer to every question that has one.
- *
- * @param {HTMLFormElement} form
- * @param {Instruction} given
- */
-function isFollowed(form, given) {
+/** Return whether a row differs from its instruction in a question that has one. @param {HTMLElement} row */
+function isContrary(row) {
+  const given = instructionOf(row);
+  if (!given?.fits) return false;
   const questionOf = (/** @type {string} */ field) => field.split(".")[0];
   const instructed = new Set(Object.keys(given.fields).map(questionOf));
-  const wanted = new Set();
-  for (const [field, values] of Object.entries(given.fields)) {
-    for (const value of values) if (value) wanted.add(`${field}=${value}`);
-  }
-  const chosen = [];
-  for (const [field, value] of answerFields(form)) {
-    if (value && instructed.has(questionOf(field))) chosen.push(`${field}=${value}`);
-  }
-  return chosen.length === wanted.size && chosen.every((mark) => wanted.has(mark));
+  // Of cumulative votes, 0 is the same as none.
+  const voteFields = new Set(allIn(row, "[data-budget] [type=number]").map((input) => input.getAttribute("name")));
+  const marksOf = (/** @type {[string, string][]} */ entries) => {
+    const marks = entries.filter(([field, value]) => {
+      const isNoVote = voteFields.has(row.dataset.prefix + field) && Number(value) === 0;
+      return value !== "" && !isNoVote && instructed.has(questionOf(field));
+    });
+    return JSON.stringify(marks.map(String).sort());
+  };
+  return marksOf(answersOf(row)) !== marksOf(entriesOf(given));
 }
-
-/**
- * Return whether the form had every field. A candidate may have withdrawn.
- *
- * @param {HTMLFormElement} form
- * @param {Instruction["fields"]} fields
- */
-function fill(form, fields) {
-  const entries = Object.entries(fields).flatMap(([name, values]) => values.map((value) => /** @type {[string, string]} */ ([name, value])));
-  fillIn(form, entries);
-  const filled = new FormData(form);
-  return Object.entries(fields).every(([name, values]) => values.every((value) => filled.getAll(name).includes(value)));
-}
-
-/**
- * Return the names and values of a form's answers. Of cumulative votes, 0 is the same as none.
- *
- * @param {HTMLFormElement} form
- */
-function answerFields(form) {
-  const voteFields = new Set([...form.querySelectorAll("[data-budget] [type=number]")].map((input) => input.getAttribute("name")));
-  const fields = [...new FormData(form)].filter(([name]) => /^q\d/.test(name));
-  return fields.filter(([name, value]) => !voteFields.has(name) || Number(value) !== 0);
-}
-
-/** @param {HTMLFormElement} form */
-export const answersOf = (form) => JSON.stringify(answerFields(form));

@@ -9,15 +9,18 @@ import { readVote } from "/booth/form/answers.js";
 import { ordersOf } from "/booth/form/offer.js";
 import { questionFieldset } from "/booth/form/question.js";
 import { toBase64 } from "/booth/formats/bytes.js";
+import { formatWeight } from "/booth/formats/definition.js";
 import { ballotWeights } from "/booth/formats/meeting.js";
 import { kindOf } from "/booth/formats/questions.js";
 import { openSecretVote } from "/booth/meeting/secret_vote.js";
 import { grouped, make } from "/booth/ui/dom.js";
-import { errorMessage, loadCatalogues, localized, setConventions, setLanguage, translate } from "/booth/ui/i18n.js";
+import { errorMessage, loadCatalogues, localized, numberFormat, setConventions, setLanguage, translate } from "/booth/ui/i18n.js";
 import { prose } from "/booth/ui/markdown.js";
 import { caveats, riskNotice, weightNotice } from "/booth/ui/notices.js";
 import { deriveLookup, readCode } from "/booth/voter/codes.js";
+import { showOutcome } from "/looks/meeting-card.js";
 import { resultChecks } from "/looks/meeting-check.js";
+import { answersOf, isPending, pendingRows } from "/looks/meeting-rows.js";
 
 /** Return the steps of a secret vote. Each throws Unavailable if it should be tried again. */
 export async function secretVotes({ member, fingerprint, servers, liveServer, texts, policy }) {
@@ -46,55 +49,73 @@ export async function secretVotes({ member, fingerprint, servers, liveServer, te
       document.body.classList.remove("cannot-seal"); // TweetNaCl may have arrived at the second try
       const vote = await open(form.dataset.e);
       const { definition } = vote;
-      const cards = new FormData(form).getAll("card").map(Number);
-      const isForAll = cards.length > 1;
       const orders = await ordersOf(definition, member.code);
       const weights = ballotWeights(definition.meeting);
-      const weight = weights.get(cards[0] || member.number);
-      if (!weight) return texts.notEntitled;
+      const weightOf = (row) => weights.get(Number(row.dataset.card) || member.number);
+      const rows = pendingRows(form);
+      if (rows.length === 0) return "";
+      if (!rows.some(weightOf)) return texts.notEntitled;
       if (form.isConnected) showWording(definition);
-      const notices = [
-        !(member.fingerprint || fingerprint) && make("p", { class: "note" }, texts.compare, " ", grouped(vote.fingerprint)),
-        !isForAll && weightNotice(definition, weight),
-        riskNotice(definition),
-      ];
-      const codeField = !member.code && document.getElementById("code-field").content.cloneNode(true);
-      const parts = [...notices, fieldsets(definition, orders, isForAll ? "all-" : `b${cards[0]}-`), codeField];
-      form.querySelector(".questions").replaceWith(make("div", {}, parts));
-      form.querySelector(":scope > button").hidden = false;
+      for (const row of form.querySelectorAll("[data-prefix]")) {
+        const answers = row.querySelector(".answers");
+        if (!answers || answers.childElementCount > 0) continue;
+        answers.append(...fieldsets(definition, orders, row.dataset.prefix));
+        if (row.matches(".row") && weightOf(row)) showWeight(row, definition, weightOf(row));
+      }
+      if (!(member.fingerprint || fingerprint)) form.prepend(make("p", { class: "note" }, texts.compare, " ", grouped(vote.fingerprint)));
+      const button = form.querySelector("button.main");
+      button.before(riskNotice(definition));
+      if (!member.code) button.before(document.getElementById("code-field").content.cloneNode(true));
+      button.hidden = false;
       form.append(caveats(definition));
+      form.toggleAttribute("data-shown", true);
       return "";
     } catch (error) {
       return problem(error);
     }
   }
 
-  /** Seal and cast a form's answers, and return the outcome. */
-  async function cast(form, fields) {
+  /** Seal and cast the rows that have no outcome yet, or none if one is invalid. Show each outcome as it arrives. */
+  async function cast(form, rows, typedCode) {
     try {
       const vote = await open(form.dataset.e);
-      const { questions } = vote.definition;
-      const { vote: answers, errors } = readVote(questions, fields, questions.map(() => []));
-      if (errors.length) return invalid(translate(errors[0].code, errors[0].details));
-      const unclear = answers.find((answer, at) => answer.length > 0 === fields.getAll(`q${at}`).includes(""));
-      if (unclear) return invalid(unclear.length ? texts.alsoBlank : texts.noAnswer);
-      const code = member.code || (await readCode(fields.get("code")));
-      if (!member.code && code !== checkedCode && (await isAnothers(code, member.name))) return invalid(texts.wrongCode);
+      const read = new Map(rows.filter(isPending).map((row) => [row, readRow(row, vote.definition.questions)]));
+      const ballots = {};
+      for (const [row, { error }] of read) {
+        if (error) ballots[row.dataset.card] = { outcome: "INVALID_ANSWER", message: error };
+      }
+      if (Object.keys(ballots).length > 0) return { outcome: "INVALID_ANSWER", ballots };
+
+      const code = member.code || (await readCode(typedCode));
+      if (!member.code && code !== checkedCode && (await isAnothers(code, member.name))) return stopped(texts.wrongCode);
       checkedCode = code;
-      const voter = { name: member.name, code, number: member.number, card: Number(fields.get("card")) };
-      const { outcome } = await vote.cast(voter, answers);
-      if (outcome === "KEY_REPLACED" && !member.code) {
-        votes.delete(form.dataset.e); // it would send the same ballot again
-        return invalid(texts.wrongCode);
+      for (const [row, { answers }] of read) {
+        const voter = { name: member.name, code, number: member.number, card: Number(row.dataset.card) };
+        const { outcome } = await vote.cast(voter, answers);
+        if (outcome === "KEY_REPLACED" && !member.code) {
+          votes.delete(form.dataset.e); // it would send the same ballot again
+          return stopped(texts.wrongCode);
+        }
+        if (outcome === "COUNTED") {
+          member.code = code;
+          form.querySelector("[name=code]")?.closest("p").remove();
+        }
+        showOutcome(row, { outcome });
       }
-      if (outcome === "COUNTED") {
-        member.code = code;
-        for (const field of document.querySelectorAll("#meeting [name=code]")) field.closest("p").remove();
-      }
-      return { outcome };
+      return { outcome: "DONE", ballots };
     } catch (error) {
-      return invalid(problem(error));
+      return stopped(problem(error));
     }
+  }
+
+  /** Return a row's answers, or what is wrong with them. */
+  function readRow(row, questions) {
+    const fields = new URLSearchParams(answersOf(row));
+    const { vote: answers, errors } = readVote(questions, fields, questions.map(() => []));
+    if (errors.length) return { error: translate(errors[0].code, errors[0].details) };
+    const unclear = answers.find((answer, index) => answer.length > 0 === fields.getAll(`q${index}`).includes(""));
+    if (unclear) return { error: unclear.length ? texts.alsoBlank : texts.noAnswer };
+    return { answers };
   }
 
   const check = resultChecks(member, async (e) => (await open(e)).ballots(member.code));
@@ -125,14 +146,25 @@ async function isAnothers(code, name) {
   return (found.name ?? name) !== name;
 }
 
-const invalid = (message) => ({ outcome: "INVALID_ANSWER", message });
+/** Return the answer to a card that cannot be cast, through no fault of a row. */
+const stopped = (message) => ({ outcome: "STOPPED", message, ballots: {} });
+
+/** Show a ballot's signed weight, if it counts: as a sentence, or in short beside a holder's row. */
+function showWeight(row, definition, weight) {
+  const notice = weightNotice(definition, weight);
+  const label = row.querySelector(".weight");
+  if (!notice) return;
+  if (!row.closest(".holder")) return label.replaceWith(notice);
+  label.textContent = label.dataset.label.replace("{}", formatWeight(definition, weight, numberFormat()));
+  label.hidden = false;
+}
 
 function problem(error) {
   if (error instanceof Unavailable) throw error;
   return errorMessage(error);
 }
 
-/** Return the questions. `prefix` keeps their ids apart from those of the holder's other ballots. */
+/** Return the questions. `prefix` keeps their ids and names apart from those of the holder's other ballots. */
 function fieldsets(definition, orders, prefix) {
   const { questions } = definition;
   const files = fetchAttachments(questions);
@@ -145,13 +177,13 @@ function fieldsets(definition, orders, prefix) {
       fieldset.querySelector("legend").remove();
       fieldset.setAttribute("aria-labelledby", "asked");
     }
-    for (const name of ["id", "for", "aria-describedby"]) {
+    for (const name of ["id", "name", "for", "aria-describedby"]) {
       for (const each of [fieldset, ...fieldset.querySelectorAll(`[${name}]`)]) {
         if (each.hasAttribute(name)) each.setAttribute(name, prefix + each.getAttribute(name));
       }
     }
     if (question.blank === false || (kindOf(question) === "choosing" && question.max === 1)) return [fieldset];
-    const blank = make("input", { type: "checkbox", name: `q${number}`, value: "" });
+    const blank = make("input", { type: "checkbox", name: `${prefix}q${number}`, value: "" });
     return [fieldset, make("label", { class: "tick" }, blank, localized("no-answer"))];
   });
 }

@@ -29,7 +29,7 @@ export class Draft {
   #needsLogin;
 
   /**
-   * @param {HTMLFormElement} form
+   * @param {HTMLElement} form a form, or the part of one that has a ballot
    * @param {string} id
    * @param {{needsLogin?: boolean}} [options] `needsLogin`: keep nothing once the booth's key has ended
    */

@@ -252,7 +252,6 @@ def _instructions_json(
                 "wording": instruction.wording if instruction.fits(vote) else "",
                 "text": absence.describe(instruction, vote, gettext),
                 "fields": ballot_fields(instruction, vote),
-                "whole": None not in instruction.answers,
                 "earlier": instruction.earlier_wording(vote, wordings),
                 "title": vote.draft.title,
             }

@@ -7,6 +7,8 @@ Rule 3. There is no review page, so a form without an answer is refused. A blank
 Rule 4. An annulled vote can open again with other words. A form counts only for its own opening.
 Rule 5. One form can cast for several cards: the same answers, or those of each. Each is a ballot of
         its own, with its own request id, so repeating the form casts only those that are missing.
+Rule 6. A form with an invalid answer casts nothing. With the field `whole`, which the holder's card
+        has, that also goes for a ballot without an answer, unless the holder has chosen `partly`.
 """
 
 import asyncio
@@ -109,9 +111,9 @@ class MemberMeetingPage(NowPanel):
     """The markup of each item."""
     form_id: str
     filled: FormFields = field(repr=False)
-    errors: Sequence[AnswerError]
     errors_by_card: Mapping[int, Sequence[AnswerError]]
-    """The errors in the form that has answers for each ballot."""
+    offers_partly: bool
+    """Whether the card was refused, and only some of its ballots have an answer."""
     notice: Text | None
     receipt: Mapping[str, str] | None
     # The layout's links lead to the page itself, also in the answer to a form.
@@ -132,14 +134,14 @@ async def meeting_page(ctx: RequestContext, session: Session) -> Response:
     return await _show(ctx, session)
 
 
-async def _show(  # noqa: PLR0913 - the errors of two kinds of form
+async def _show(  # noqa: PLR0913 - a refusal has three parts
     ctx: RequestContext,
     session: Session,
     status: int = 200,
     *,
     notice: Text | None = None,
-    errors: Sequence[AnswerError] = (),
     errors_by_card: Mapping[int, Sequence[AnswerError]] | None = None,
+    offers_partly: bool = False,
 ) -> Response:
     member = await find_member(ctx, session)
     if member.mine.needs_other_code:
@@ -154,8 +156,8 @@ async def _show(  # noqa: PLR0913 - the errors of two kinds of form
         agenda=rendered_agenda(ctx, snapshot).items,
         form_id=(form_id(ctx) or new_request_id()).hex(),
         filled=ctx.filled,
-        errors=errors,
         errors_by_card=errors_by_card or {},
+        offers_partly=offers_partly,
         notice=notice,
         receipt=_last_receipt(ctx, session),
         asked_for={"name": meeting_name(ctx)},
@@ -208,8 +210,12 @@ async def attendance(ctx: RequestContext, session: Session) -> Response:
 
 async def _refuse(ctx: RequestContext, session: Session, outcome: str, text: Text) -> Response:
     if wants_json(ctx):
-        return JSONResponse({"outcome": outcome, "message": _localize(ctx, text)})
+        return JSONResponse(_outcome(ctx, outcome, text))
     return await _show(ctx, session, 409, notice=text)
+
+
+def _outcome(ctx: RequestContext, outcome: str, text: Text) -> dict[str, object]:
+    return {"outcome": outcome, "message": _localize(ctx, text)}
 
 
 def _localize(ctx: RequestContext, text: Text) -> str:
@@ -227,24 +233,42 @@ async def cast(ctx: RequestContext, session: Session) -> Response:
     if errors and wants_json(ctx):
         return await _refuse(ctx, session, "INVALID_ANSWER", errors[0].message)
     if errors:
-        return await _show(ctx, session, 422, errors=errors)
+        return await _show(ctx, session, 422, errors_by_card=dict.fromkeys(cards, errors))
     results = await _cast_ballots(ctx, session, dict.fromkeys(cards, answers))
     return await _report(ctx, session, results)
 
 
 @member_view
 async def cast_each(ctx: RequestContext, session: Session) -> Response:
-    """Cast its own answers for each of the `cards`. One without any answer stays uncast."""
-    forms = {card: _fields_of_card(ctx.filled, card) for card in _read_cards(ctx, "cards")}
+    """Cast its own answers for each of the `cards`, or else the answers for all (rule 6)."""
+    for_all = _fields_behind("all-", ctx.filled)
+    forms = dict[int, FormFields]()
+    for card in _read_cards(ctx, "cards"):
+        own = _fields_behind(f"c{card}-", ctx.filled)
+        forms[card] = own if _has_answer(own) else for_all
     answered = {card: fields for card, fields in forms.items() if _has_answer(fields)}
-    ballots = await _read_ballots(ctx, session, answered or forms)
+    is_partly = ctx.form.is_set("partly")
+    needs_all = not answered or (ctx.form.is_set("whole") and not is_partly)
+    ballots = await _read_ballots(ctx, session, forms if needs_all else answered)
     if isinstance(ballots, Response):
         return ballots
+
     errors_by_card = {card: errors for card, (_, errors) in ballots.items() if errors}
     if errors_by_card and wants_json(ctx):
-        return await _refuse(ctx, session, "INVALID_ANSWER", _NONE_CAST)
+        by_card = {
+            card: _outcome(ctx, "INVALID_ANSWER", errors[0].message)
+            for card, errors in errors_by_card.items()
+        }
+        return JSONResponse(_outcome(ctx, "INVALID_ANSWER", _NONE_CAST) | {"ballots": by_card})
     if errors_by_card:
-        return await _show(ctx, session, 422, notice=_NONE_CAST, errors_by_card=errors_by_card)
+        return await _show(
+            ctx,
+            session,
+            422,
+            notice=_NONE_CAST,
+            errors_by_card=errors_by_card,
+            offers_partly=0 < len(answered) < len(forms),
+        )
     answers_by_card = {card: answers for card, (answers, _) in ballots.items()}
     results = await _cast_ballots(ctx, session, answers_by_card)
     unanswered = [card for card in forms if card not in answered]
@@ -258,9 +282,8 @@ def _read_cards(ctx: RequestContext, field_name: str) -> list[int]:
     return cards
 
 
-def _fields_of_card(fields: FormFields, card: int) -> FormFields:
+def _fields_behind(prefix: str, fields: FormFields) -> FormFields:
     """Return one ballot's fields, under the names that they have in a form of its own."""
-    prefix = f"c{card}-"
     return {
         name.removeprefix(prefix): values
         for name, values in fields.items()
@@ -332,12 +355,37 @@ async def _report(
             return await _show(ctx, session, 503 if is_unsure else 409, notice=notice)
     if is_unsure:
         return _show_unknown(ctx)
+    if not refusals:
+        favour_connection(ctx)
+    if wants_json(ctx):
+        return JSONResponse(_results_json(ctx, results, unanswered))
     if refusals:
         outcome = refusals[0].name
         return await _refuse(ctx, session, outcome, _CAST_TEXTS.get(outcome, _REFUSED))
     if unanswered:
         return await _refuse(ctx, session, "INVALID_ANSWER", _NO_ANSWER)
     return _confirm(ctx, session, counted[0])
+
+
+def _results_json(
+    ctx: RequestContext, results: Mapping[int, _CastResult], unanswered: Sequence[int]
+) -> dict[str, object]:
+    """Return the first refusal, or else the first receipt. `cast-each` adds each ballot's own."""
+    by_card = dict[int, dict[str, object]]()
+    for card, result in results.items():
+        if isinstance(result, SavedBallot):
+            by_card[card] = _outcome(ctx, "COUNTED", _CAST_TEXTS["COUNTED"]) | {
+                "ballot": result.ballot_id.hex(),
+                "voter": result.voter,
+                "file": b64encode(encode_ballot(result)).decode(),
+            }
+        elif result is not None:
+            by_card[card] = _outcome(ctx, result.name, _CAST_TEXTS.get(result.name, _REFUSED))
+    for card in unanswered:
+        by_card[card] = _outcome(ctx, "INVALID_ANSWER", _NO_ANSWER)
+    answers = list(by_card.values())
+    first = next((answer for answer in answers if answer["outcome"] != "COUNTED"), answers[0])
+    return first | {"ballots": by_card} if "cards" in ctx.form else first
 
 
 async def _describe_each(
@@ -412,17 +460,6 @@ async def _read_vote(ctx: RequestContext, name: str, fields: FormFields) -> _Rea
 
 
 def _confirm(ctx: RequestContext, session: Session, saved: SavedBallot) -> Response:
-    favour_connection(ctx)
-    if wants_json(ctx):
-        return JSONResponse(
-            {
-                "outcome": "COUNTED",
-                "message": _localize(ctx, _CAST_TEXTS["COUNTED"]),
-                "ballot": saved.ballot_id.hex(),
-                "voter": saved.voter,
-                "file": b64encode(encode_ballot(saved)).decode(),
-            }
-        )
     response = redirect("/meeting", name=meeting_name(ctx))
     receipt = [saved.election, saved.ballot_id.hex(), saved.voter, session.voter]
     ctx.cookies.set_json(response, "ballot", receipt, until=session.ends)
@@ -435,7 +472,6 @@ ROUTES = [
     Route(EVENTS_PATH, events, methods=["GET", "POST"]),
     Route("/meeting/attendance", attendance, methods=["POST"]),
     Route("/meeting/cast", cast, methods=["POST"]),
-    # Programs take each form for the address above as one ballot.
     Route("/meeting/cast-all", cast, methods=["POST"]),
     Route(_CAST_EACH_PATH, cast_each, methods=["POST"]),
 ]
