@@ -40,7 +40,9 @@ FORMS = {
     "Kim": ("Tom Tenant", "Abstain", "No instruction", "No"),
     "Lea": ("Ada", "No instruction", "No instruction", "No"),
 }
-HOLD_INSTRUCTIONS = """() => {
+HOLD_INSTRUCTIONS = """if (!sessionStorage.wasHeld) {
+  sessionStorage.wasHeld = true;
+  sessionStorage.removeItem("quorate-instructions");
   const [real, held] = [fetch, new Promise((resolve) => (window.release = resolve))];
   window.fetch = (url, options) => String(url).includes("/proxy/")
     ? held.then(() => real(url, { ...options, signal: null })) : real(url, options);
@@ -83,15 +85,14 @@ def fill_in(page, holder, *answers):
         page.get_by_role("group", name=text, exact=True).get_by_label(answer, exact=True).check()
 
 
-def cast(page, answer, part=".ballot:not(.proxy)"):
-    page.locator(part).get_by_label(answer, exact=True).check()
-    page.locator(part).get_by_role("button").click()
-    expect(page.locator(f"{part} .cast.done")).to_be_visible()
-
-
-def follow(page, total):
-    page.get_by_role("button", name="Cast as instructed").click()
-    expect(page.locator(".instructed .total")).to_have_text(f"Ballots cast: {total}")
+def cast(page, total, **answers):
+    """Press the card's button, after giving these owners' rows their answers."""
+    for name, answer in answers.items():
+        row = page.locator(f".row[data-name='{'' if name == 'own' else name}']")
+        row.get_by_label(answer, exact=True).check()
+    page.locator(".ballot button.main").click()
+    outcome = f"Ballots cast: {total} of {total}." if total > 1 else "The ballot is counted."
+    expect(page.locator(".ballot .cast.done").last).to_have_text(outcome)
 
 
 def test_absent_owners_are_represented_as_they_instructed(chromium, house, pictures):  # noqa: PLR0915 - one meeting
@@ -123,18 +124,22 @@ def test_absent_owners_are_represented_as_they_instructed(chromium, house, pictu
     fill_in(desk, *FORMS["Lea"])
     sees(desk, "Type in a paper form", "typed")
     press(desk, "Save the form")
-    sees(officer.open("/meeting?name=agm"), "Requests for a proxy that wait: 5", "chair")
+    sees(desk, "Ada holds the proxy of Lea")
+    sees(officer.open("/meeting?name=agm"), "Requests for a proxy that wait: 4", "chair")
     desk.get_by_role("link", name="Decide now").click()
-    sees(desk, "Check each suggested holder", "list")
+    sees(desk, re.compile(rf"Ida →.*Ada · {ROOF[:-1]}\? No", re.DOTALL), "list")
+    assert desk.inner_text("main").count("This person is no member") == 1
+    desk.set_viewport_size(PHONE)
+    sees(desk, "The form says: my neighbour Ben", "list")
+    desk.set_viewport_size(DESKTOP)
     desk.fill("#chair", "Ada")
-    for name in ("Jon", "Kim"):
-        desk.get_by_role("checkbox", name=name).check()
-    desk.get_by_role("row", name="Tom Tenant").get_by_label("no member").check()
-    press(desk, "Accept the ticked requests")
+    for button in ("Accept all without a warning", "Accept : Jon", "Accept as a guest"):
+        press(desk, button)
     attending = sum(map(SHARES.get, ("Ada", "Ben", *FORMS)))
-    sees(desk, f"7 of 12. Their weight: {attending} of 1,000. Quorum: Reached", "accepted")
+    sees(desk, f"7 of 12. Their weight: {attending} of 1,000.", "accepted")
+    sees(desk, "Quorum reached")
     eventually(lambda: "Tom Tenant holds your proxy" in mails("Kim"), "Kim is told")
-    desk.get_by_role("link", name=re.compile("Change or refuse.*Kim")).click()
+    desk.get_by_role("link", name=re.compile("Change.*Kim")).click()
     sees(desk, "Refuse the request", "change")
     sees(officer.open("/meeting/instructions?name=agm"), "For Hal")
     desk.pdf(path=pictures / "instructions.pdf")
@@ -164,28 +169,27 @@ def test_absent_owners_are_represented_as_they_instructed(chromium, house, pictu
     ada, ben = (phone(mails(name), "Open the meeting:") for name in ("Ada", "Ben"))
     tom = phone(house.run("meeting link agm 'Tom Tenant'"), "")
     sees(ada, "You hold proxies")
-    ada.evaluate(HOLD_INSTRUCTIONS)
+    ada.add_init_script(HOLD_INSTRUCTIONS)
+    ada.reload()
     house.run("meeting open agm")
     sees(ada, "Looking for instructions")
-    expect(ada.locator(".all-ballots")).to_be_hidden()
+    ada.locator(".for-all").get_by_label("Yes").check()
+    ada.get_by_role("button", name="Cast 4 ballots").click()
     ada.evaluate("release()")
-    sees(ada, "Ida: No", "holder")
-    expect(ada.get_by_text("the result can reveal how you voted")).to_have_count(1)  # rare weights
-    ada.locator(".all-ballots").get_by_label("Yes").check()
-    ada.get_by_role("button", name="Cast for all").click()  # her own and Lea's
-    sees(ada, "Ballots cast: 2 of 4. Still to cast: Hal, Ida")
-    follow(ada, "4 of 4.")
+    sees(ada, "Instructions have just arrived, so nothing was cast yet")
+    expect(ada.locator("[data-name=Ida]")).to_contain_text("Instruction: No")
+    sees(ada, "Cast 4 ballots", "holder")
+    expect(ada.get_by_text("the result can reveal how you voted")).to_have_count(0)
+    cast(ada, 4)  # her own and Lea's have the answer for all
 
-    for_jon = ben.locator(".proxy")
-    for_jon.get_by_label("Yes").check()
-    for_jon.get_by_role("button").click()
+    ben.get_by_role("button", name="Cast 2 ballots").click()
+    sees(ben, "No ballot was cast", "own-uncast")
+    ben.locator(".proxy").get_by_label("Yes").check()
+    ben.locator(".row").first.get_by_label("Yes").check()
+    ben.get_by_role("button", name="Cast 2 ballots").click()
     sees(ben, "Jon has instructed you: No. Do you want to cast another answer?", "against")
     ben.get_by_role("button", name="Back to the instruction").click()
-    follow(ben, "1 of 2. Still to cast: Your own ballot")
-    expect(ben.locator(".total.done")).to_have_count(0)
-    sees(ben, "Still to cast", "own-uncast")
-    cast(ben, "No")
-    expect(ben.locator(".total.done")).to_have_text("Ballots cast: 2 of 2.")
+    cast(ben, 2, own="No")
 
     tom.get_by_label("No", exact=True).check()
     tom.get_by_role("button", name="Cast for Kim").click()
@@ -203,14 +207,17 @@ def test_absent_owners_are_represented_as_they_instructed(chromium, house, pictu
             desk.click("button[value=save]")
     house.run("meeting open agm")
     sees(ben, "The instruction was: Yes", "amended")
-    expect(ben.locator("#meeting :checked, .instructed:visible")).to_have_count(0)
-    cast(ben, "No", ".proxy")
+    expect(ben.locator("#meeting :checked")).to_have_count(0)
+    ben.locator(".row").first.get_by_label("No", exact=True).check()
+    ben.get_by_role("button", name="Cast 2 ballots").click()
+    expect(ben.locator(".proxy")).to_contain_text("Choose your answer first.")
+    cast(ben, 2, Jon="No")
     expect(ada.locator(".instruction:visible")).to_contain_text(["was: Yes", "was: No"])
     sees(ada, f"Earlier wording: {LIFT}", "amended-all")
     assert ada.inner_text("main").count("The wording has changed") == 1
-    ada.get_by_text("The same answer for all").click()
-    cast(ada, "Yes", ".all-ballots")
-    close(yes="Ada Hal Ida Lea", no="Jon")
+    ada.locator(".for-all").get_by_label("Yes").check()
+    cast(ada, 4)
+    close(yes="Ada Hal Ida Lea", no="Ben Jon")
 
     kill_group(house.desks[1])
     house.run("meeting check-in agm Ida")
@@ -218,16 +225,19 @@ def test_absent_owners_are_represented_as_they_instructed(chromium, house, pictu
     sees(ben, "You are excluded")
     ada.reload()
     sees(ada, "may be out of date. Ask", "stale")
-    follow(ada, "2 of 3. Still to cast: Your own ballot")
+    for button in ("Cast 3 ballots", "Cast only the answered ballots"):
+        ada.get_by_role("button", name=button).click()
+    sees(ada, "Ballots cast: 2 of 3. Still to cast: Your own ballot")
     tom = phone(house.run("meeting link agm 'Tom Tenant'"), "")  # another phone
     sees(tom, "Instructions could not be loaded", "no-portal")
-    cast(tom, "No", ".proxy")
-    cast(phone(mails("Ida"), "Open the meeting:"), "Yes")
+    cast(tom, 1, Kim="No")
+    cast(phone(mails("Ida"), "Open the meeting:"), 1, own="Yes")
     close(yes="Ida", no="Hal Lea Kim")
 
     house.start_desk(1)
     house.run("meeting open agm")
-    follow(tom, "1 of 1.")
+    sees(tom, "Instruction: Blue")
+    cast(tom, 1)
     assert "Blue" in house.run("meeting close agm --yes")
     house.run("meeting repeat agm agm-4")
     sees(ada, "Instructions for the earlier vote", "repeat")

@@ -24,7 +24,7 @@ from support.pages.scriptless_officer import Officer
 from support.services.mail_server import text_of
 
 pytestmark = pytest.mark.long
-ACCEPT = "Accept the ticked"
+ACCEPT = "Accept: "
 STEPS = [
     found(seed=1, setting=ELECTORATES, mishap="none"),
     Step("call_for_proxies", seed=1, mishap="none"),
@@ -99,7 +99,7 @@ class Planned:
 
     def requests(self):
         """Open the desk's list of requests, and return its text."""
-        return self.desk.open(f"/meeting/requests?name={self.name}")
+        return self.desk.open(f"/meeting/proxies?name={self.name}")
 
     def accept(self):
         """Accept the request of `person`, with `holder` as the holder."""
@@ -170,10 +170,10 @@ def test_request_or_decision_on_an_outdated_page_is_refused(planned):
     assert not planned.meeting.proxies
 
     desk.follow("Type in a paper form")
-    paper = {"member": planned.person.number, "holder": "<b>Tom</b>"}
+    paper = {"member": planned.person.number, "holder": "<b>Tom</b>", "guest": "yes"}
     assert "has a request already" in desk.press("Save the form", paper)
-    assert "<b>Tom</b>" in desk.press("Save the form")
-    desk.follow(f"Change or refuse: {planned.person.name}")
+    assert "<b>Tom</b> holds the proxy" in desk.press("Save the form")
+    desk.follow(f"Change: {planned.person.name}")
     desk.press("Refuse the request", {"reason": "Not signed."}, times=2)
     assert re.search("Nothing was saved.*was refused", member.post(**member.sent))
     assert "refused. Not signed. Nobody holds" in member.post()
@@ -182,6 +182,62 @@ def test_request_or_decision_on_an_outdated_page_is_refused(planned):
     planned.run("begin")
     assert "This form is closed" in member.send(holder)
     assert planned.stored[0].state == "refused"
+
+
+def mails_about_proxy(planned, person):
+    """Return the texts of a member's mails about their proxy, once none is due."""
+    wait_until(lambda: not any(request.mail_due for request in planned.stored), "all are queued")
+    planned.await_mail("holds your proxy", person)
+    mails = planned.world.post.server.to(person.email)
+    return [text_of(mail) for mail in mails if mail["Subject"].startswith("Your proxy")]
+
+
+def test_a_typed_form_is_accepted_with_one_mail_or_not_stored_at_all(planned):
+    desk = planned.desk
+    desk.open(f"/meeting/request?name={planned.name}")
+    first_vote = next(form for form in desk.page.forms if "item" in form.fields).fields["item"][0]
+    paper = {"member": planned.person.number, "holder": "Nobody Known", f"{first_vote}q0": "1"}
+    assert "No member" in desk.press("Save the form", paper)
+    assert "two different members" in desk.press("Save the form", {"holder": planned.person.name})
+    assert (planned.stored, planned.meeting.proxies) == ([], ())
+
+    saved = desk.press("Save the form", {"holder": planned.holder.number}, times=2)
+    line = rf"{planned.person.name} →.*{planned.holder.name} · .* No Change"
+    assert re.search(line, saved)
+    assert "To decide" not in saved
+    assert planned.instructions(planned.holder) == 1
+    [mail] = mails_about_proxy(planned, planned.person)
+    assert "Your request is accepted." in mail
+
+
+@pytest.mark.extended
+def test_a_typed_form_for_the_chair_waits_without_a_mail_until_the_chair_is_named(planned):
+    desk = planned.desk
+    desk.open(f"/meeting/request?name={planned.name}")
+    paper = {"member": planned.person.number, "chair": "yes"}
+    assert "once you have entered who the chair is" in desk.press("Save the form", paper)
+    assert [(request.state, request.mail_due) for request in planned.stored] == [("waiting", 0)]
+    desk.press("Accept all", {"chair": planned.holder.number})
+    assert len(mails_about_proxy(planned, planned.person)) == 1
+
+    desk.follow("Type in a paper form")
+    saved = desk.press("Save the form", {"member": planned.other.number, "chair": "yes"})
+    assert f"{planned.holder.name} holds the proxy of {planned.other.name}" in saved
+
+
+@pytest.mark.extended
+def test_a_form_entered_by_command_is_accepted_with_one_mail(planned):
+    words = "proxy", planned.person.number, f"--to={planned.holder.number}"
+    for _ in range(2):
+        planned.run(*words, "--instruct=1=No")
+    assert planned.instructions(planned.holder) == 1
+    assert len(mails_about_proxy(planned, planned.person)) == 1
+
+    with pytest.raises(RefusedError, match="add --replace"):
+        planned.run(*words, "--instruct=1=Yes")
+    planned.run(*words, "--instruct=1=Yes", "--replace")
+    [request] = planned.stored
+    assert [given.answers for given in request.instructions.values()] == [[[0]]]
 
 
 def test_officer_says_what_a_rewording_means_and_member_and_holder_are_told(planned):
@@ -322,12 +378,12 @@ def test_list_of_requests_reflects_proxy_limit_chair_and_unsent_mail(planned, mo
     ):
         planned.give(member, holder)
         page = Reader(
-            planned.installation.browser.get(f"/meeting/requests?name={planned.name}").text
+            planned.installation.browser.get(f"/meeting/proxies?name={planned.name}").text
         )
         assert [form.fields["chair"] for form in page.forms if "chair" in form.fields] == [[chair]]
         assert planned.instructions(holder) == 1
     planned.requests()
-    planned.desk.follow(f"Change or refuse: {planned.person.name}")
+    planned.desk.follow(f"Change: {planned.person.name}")
     planned.desk.press("Refuse the request", {"reason": "Not signed."})
     assert len(planned.meeting.proxies) == 1
     wait_until(lambda: "Tell them yourself" in planned.requests(), "the mail is given up")
@@ -345,7 +401,8 @@ def test_an_absent_members_request_waits_again_once_its_proxy_has_ended(planned)
         paths = "/meeting", "/meeting/door", "/meeting/proxies"
         messages += [planned.desk.open(f"{path}?name={planned.name}") for path in paths]
         return {
-            bool(re.search("for a proxy (that wait|waits): 1", message)) for message in messages
+            bool(re.search("for a proxy (that wait|waits): 1|To decide", message))
+            for message in messages
         }
 
     planned.member.send(planned.holder.name, 0)
@@ -360,7 +417,7 @@ def test_an_absent_members_request_waits_again_once_its_proxy_has_ended(planned)
     planned.run("revoke-proxy", planned.person.number)
     assert warned() == {True}
     planned.requests()
-    planned.desk.follow(f"Change or refuse: {planned.person.name}")
+    planned.desk.follow(f"Change: {planned.person.name}")
     planned.desk.press("Withdraw the request")
     assert warned() == {False}
 
@@ -425,18 +482,18 @@ def test_an_edited_request_lapses_with_its_code_and_a_paper_in_its_place_does_no
     for person in (planned.person, planned.other):
         Absentee(planned.world, planned.portal, person).send("Tim", 0)
     planned.requests()
-    desk.follow(f"Change or refuse: {planned.person.name}")
+    desk.follow(f"Change: {planned.person.name}")
     assert "Either choose the chair" in desk.press("Save the form", {"holder": ""})
-    assert "The form is saved" in desk.press("Save the form", {"holder": "Tom"})
+    assert "The form is saved" in desk.press("Save the form", {"holder": "Tom", "guest": "yes"})
     desk.follow("Type in a paper form")
-    desk.press("Save the form", {"member": planned.other.number, "holder": "Tam"})
+    desk.press("Save the form", {"member": planned.other.number, "holder": planned.holder.name})
     desk.press("Save the form")
     for person in (planned.person, planned.other):
         Desk(planned.world).new_code(person)
     planned.requests()
     assert [(request.state, request.holder) for request in planned.stored] == [
         ("lapsed", ""),
-        ("waiting", "Tam"),
+        ("accepted", planned.holder.name),
     ]
 
 

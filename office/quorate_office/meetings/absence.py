@@ -1,7 +1,7 @@
 """Requests for a proxy: an absent member makes or withdraws one, and an officer decides on it.
 
 A request names a holder in free text, and may instruct them how to vote. Accepting it gives the
-proxy. `proxy_requests` stores the requests.
+proxy. A form that an officer types in is accepted by that. `proxy_requests` stores the requests.
 
 A form or a decision passes `seen`, the `at_us` of the request as it was shown, so that nobody
 overwrites or accepts a version that they have not read. Each step is safe to repeat, and raises
@@ -35,7 +35,7 @@ from quorate_office.meetings.proxy_requests import (
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.meetings.votes import is_unopened
 from quorate_office.results.answer_lines import describe_answer
-from quorate_office.roll.directory import Directory
+from quorate_office.roll.directory import Directory, Member
 from quorate_proto.signing.folding import fold
 
 MAX_TEXT_CHARS = 200
@@ -58,9 +58,30 @@ class Sender(NamedTuple):
     login_key: bytes = b""
 
 
+class TypedForm(NamedTuple):
+    """A member's form, as an officer types it in.
+
+    Attributes:
+        holder: the holder's name, or "" for the chair.
+        chair: who the chair is, or "" if nobody knows yet.
+        is_guest: the holder, or the chair, is no member.
+        despite_look_alikes: a new guest is none of the members who have a similar name.
+        is_edit: it corrects a request, which still lapses with the code that made it.
+    """
+
+    seen: str
+    holder: str
+    instructions: Mapping[str, Instruction]
+    chair: str = ""
+    is_guest: bool = False
+    despite_look_alikes: bool = False
+    is_edit: bool = False
+
+
 def instructable(meeting: Meeting) -> list[MeetingVote]:
     """Return the votes for which a form takes instructions."""
-    return [vote for vote in meeting.votes if is_unopened(vote) and not vote.draft.secret]
+    in_hall = [vote for vote in meeting.votes if not vote.draft.in_advance]
+    return [vote for vote in in_hall if is_unopened(vote) and not vote.draft.secret]
 
 
 def instruct(vote: MeetingVote, answers: Sequence[Answer | None]) -> Instruction:
@@ -136,11 +157,102 @@ def submit(  # noqa: PLR0913, PLR0917 - a whole form
             return old
         if old.at_us and seen != str(old.at_us):
             raise StaleFormError
-        changed_us = max(old.at_us + 1, int(time.time() * 1e6))
-        return new._replace(at_us=changed_us, mail_due=_confirmation_due(old))
+        # The owner of a typed form gets one mail, when it is accepted, unless a proxy ends now.
+        awaits_chair = not sender.login_key and new.state == "waiting" and not card
+        mail_due = old.mail_due if awaits_chair else _confirmation_due(old)
+        return new._replace(at_us=_next_version(old), mail_due=mail_due)
 
     change_requests(client, folder, meeting, {sender.number: change}, login=sender.login)
     follow_meeting(client, folder, name)
+
+
+def type_in(
+    directory: Directory, name: str, member: Member, form: TypedForm
+) -> door.GivenProxy | None:
+    """Store a form as accepted, and give its proxy. If that is refused, nothing is stored.
+
+    Returns None if no proxy was given: it stands already, or the form waits for the chair's name.
+    Raises StaleFormError like `submit`.
+    """
+    client = directory.client
+    folder = directory.store.folder
+    sender = Sender(member.number, member.login_id)
+    holder = _tidy_line(form.holder or form.chair)
+    with directory.codes.locked():
+        meeting, requests = settle(client, folder, name)
+        _require_taking_requests(meeting, sender)
+        old = requests.get(member.number, Request(member.number, member.login_id))
+        has_proxy = any(proxy.member == member.number for proxy in meeting.proxies)
+        is_same_name = bool(form.holder) and holder.casefold() == old.holder.casefold()
+        if holder and not (old.state == "accepted" and has_proxy and is_same_name):
+            return _accept_typed(directory, meeting, member, old, form)
+    arguments = (form.seen, form.holder, form.instructions)
+    submit(client, folder, name, sender, *arguments, is_edit=form.is_edit)
+    return None
+
+
+def _accept_typed(
+    directory: Directory, meeting: Meeting, member: Member, old: Request, form: TypedForm
+) -> door.GivenProxy:
+    """Give the proxy first, so that one change of the store makes one mail due."""
+    client = directory.client
+    folder = directory.store.folder
+    name = _tidy_line(form.holder or form.chair)
+    members = MeetingMembers(directory, meeting.terms, guests=True)
+    holder = None if form.is_guest else members.find(name)
+    written = name if holder is None else holder.display_name
+    sender = Sender(member.number, member.login_id)
+    new = old._replace(
+        state="accepted",
+        holder=written if form.holder else "",
+        instructions=_instructions_to_store(meeting, old, form.instructions, sender),
+        login_key=old.login_key if form.is_edit and old.stands else b"",
+        reason="",
+    )
+    is_seen = not old.at_us or form.seen == str(old.at_us)
+    if not is_seen and _as_stored(new) != _as_stored(old):
+        raise StaleFormError
+
+    replace = is_seen and old.stands
+    if holder is None:
+        _, given = door.give_proxy_to_guest(
+            directory,
+            meeting.name,
+            member,
+            name,
+            replace=replace,
+            despite_look_alikes=form.despite_look_alikes,
+        )
+    else:
+        given = door.give_proxy(directory, meeting.name, member, holder, replace=replace)
+    new = new._replace(card=given.card)
+
+    def store(current: Request) -> Request:
+        if _content(current) != _content(old):  # its member has changed it meanwhile
+            return _without_proxy(current, given.card)
+        if _as_stored(new) == _as_stored(old):
+            return current
+        return new._replace(at_us=_next_version(current), mail_due=time.time(), mails=current.mails)
+
+    change_requests(client, folder, meeting, {member.number: store}, login=member.login_id)
+    if read_requests(folder, meeting, [member.number])[member.number].state != "accepted":
+        follow_meeting(client, folder, meeting.name)
+        raise StaleFormError
+    return given
+
+
+def _content(request: Request) -> str:
+    """Return what a member can change in a request, for comparing."""
+    return json.dumps([request.stands, request.holder, request.instructions], default=repr)
+
+
+def _next_version(request: Request) -> int:
+    return max(request.at_us + 1, int(time.time() * 1e6))
+
+
+def _without_proxy(request: Request, card: int) -> Request:
+    """Return the request as not accepted, so that `settle` revokes this card."""
+    return request._replace(state="waiting" if request.stands else request.state, card=card)
 
 
 def _require_taking_requests(meeting: Meeting, sender: Sender) -> None:
@@ -229,9 +341,7 @@ def accept(  # noqa: PLR0913 - a request, and the decision
     def record_card(current: Request) -> Request:
         if _is_as_seen(current, seen):
             return current.accepted(given.card)
-        # `settle` revokes the card of a request that is not accepted.
-        state = "waiting" if current.stands else current.state
-        return current._replace(state=state, card=given.card)
+        return _without_proxy(current, given.card)
 
     with directory.codes.locked():
         member = members.get(number)

@@ -338,7 +338,7 @@ def _without_holder_name(request: Request) -> Request:
 
 def keeps_instructions(vote: MeetingVote | None) -> bool:
     """Return whether a vote's instructions can still be followed."""
-    if vote is None or vote.draft.secret:
+    if vote is None or vote.draft.secret or vote.draft.in_advance:
         return False
     return vote.awaits_paper or vote.state < VoteState.CLOSED
 

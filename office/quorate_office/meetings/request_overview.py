@@ -1,7 +1,7 @@
 """The officer's overview of the requests for a proxy: which need a decision, and their effect."""
 
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from typing import NamedTuple
@@ -38,6 +38,7 @@ class RequestOverview:
         undecided: the members whose request waits, and then those whose proxy has ended.
         holders: the holder of each proxy that stands.
         suggested: the holder whom each undecided request seems to name, or 0.
+        strangers: the undecided requests whose holder is like nobody on the member list.
         chair: the holder of the proxies that members gave to "the chair", or 0 if that is unclear.
         people: the members who have made a request.
         expected: the forecast with the proxies so far, and the one with all waiting requests.
@@ -49,6 +50,7 @@ class RequestOverview:
     undecided: Sequence[int]
     holders: Mapping[int, int]
     suggested: Mapping[int, int]
+    strangers: Collection[int]
     chair: int
     names: Mapping[int, str]
     people: Mapping[int, Member]
@@ -67,18 +69,15 @@ def read_overview(directory: Directory, name: str) -> RequestOverview:
     ]
     undecided = [*waiting, *unrepresented][:MAX_DECIDED_AT_ONCE]
 
-    # Nothing records who the chair is. Earlier decisions show it, if they agree.
-    chairs = {
-        holders[number] for number in accepted if number in holders and not requests[number].holder
-    }
-    chair = chairs.pop() if len(chairs) == 1 else 0
+    chair = known_chair(meeting, requests)
 
     members = MeetingMembers(directory, meeting.terms, guests=True)
-    suggested = {
+    guesses = {
         number: _suggest_holder(directory, members, requests[number])
         for number in undecided
         if requests[number].holder
     }
+    suggested = {number: guess or 0 for number, guess in guesses.items()}
     wanted = {
         number: suggested.get(number) or requests[number].holder.casefold() or chair
         for number in waiting
@@ -89,6 +88,7 @@ def read_overview(directory: Directory, name: str) -> RequestOverview:
         undecided=undecided,
         holders=holders,
         suggested=suggested,
+        strangers={number for number, guess in guesses.items() if guess is None},
         mails=deliveries_of(MailQueue(directory.store), name, SingleKind.PROXY_REQUEST),
         chair=chair,
         names=members.names({*requests, *holders, *holders.values(), *suggested.values()}),
@@ -97,10 +97,23 @@ def read_overview(directory: Directory, name: str) -> RequestOverview:
     )
 
 
-def _suggest_holder(directory: Directory, members: MeetingMembers, request: Request) -> int:
-    """Return the number of the one person whom a request seems to name, or 0."""
-    with suppress(LocalError):
+def known_chair(meeting: Meeting, requests: Mapping[int, Request]) -> int:
+    """Return the number of the chair, or 0. Nothing records it, but earlier decisions may agree."""
+    chairs = set[int]()
+    for proxy in meeting.proxies:
+        request = requests.get(proxy.member)
+        if request and request.state == "accepted" and not request.holder:
+            chairs.add(proxy.holder)
+    return chairs.pop() if len(chairs) == 1 else 0
+
+
+def _suggest_holder(directory: Directory, members: MeetingMembers, request: Request) -> int | None:
+    """Return the one person whom a request seems to name: 0 for several, and None for nobody."""
+    try:
         return members.find(request.holder).number
+    except LocalError as error:
+        if error.code == "member-ambiguous":
+            return 0
     candidates = {member.number for member in look_alikes(directory, request.holder)}
     if not candidates:
         # The name may be part of a phrase, such as "my neighbour Archer".
@@ -109,6 +122,8 @@ def _suggest_holder(directory: Directory, members: MeetingMembers, request: Requ
                 with suppress(LocalError):
                     candidates.add(members.find(word.strip(",.()")).number)
     candidates.discard(request.member)
+    if not candidates:
+        return None
     return candidates.pop() if len(candidates) == 1 else 0
 
 

@@ -1,21 +1,29 @@
 """The desk's page of a meeting's proxies: listing, recording and revoking them.
 
-The door role reaches these views, so they read members through `DeskContext.members`.
+The door role reaches these views, so they read members through `DeskContext.members`. The page also
+has the absent members' requests, which that role does not see. `proxy_requests` decides on them.
 """
 
-from collections.abc import Sequence
+import asyncio
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
+from functools import partial
 
 from starlette.responses import JSONResponse, Response
 from starlette.routing import Route
 
-from quorate_client import LocalError, Meeting, NotDone, Unknown
-from quorate_office.meetings import door
+from quorate_client import LocalError, Meeting, MeetingState, NotDone, Unknown
+from quorate_counting.publishing.sentences import Translate
+from quorate_office.meetings import absence, door
 from quorate_office.meetings.door_lists import ProxyList, read_proxy_list
 from quorate_office.meetings.members import MeetingMembers, is_guest
+from quorate_office.meetings.proxy_requests import Request
 from quorate_office.meetings.refusals import MeetingRefused
+from quorate_office.meetings.request_overview import RequestOverview, read_overview
+from quorate_office.meetings.subjects import subject_of
 from quorate_office.roll.directory import Directory, Member
 from quorate_web.desk.fields import FieldError, FormError
+from quorate_web.desk.mail.portal_state import portal_for
 from quorate_web.desk.meetings.door import MAX_SEARCH_CHARS, read_member_number
 from quorate_web.desk.meetings.meeting_request import (
     MeetingFormPage,
@@ -35,35 +43,69 @@ from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 
 PATH = "/meeting/proxies"
+REQUESTS_PATH = "/meeting/requests"
 
 
 @dataclass(frozen=True, kw_only=True)
 class ProxiesPage(MeetingFormPage):
-    """The proxies, with the form for another."""
+    """The requests to decide, the proxies, and the form for another."""
 
     template = "desk/meetings/proxies.html"
 
     listing: ProxyList
-    waiting_requests: int
+    overview: RequestOverview | None
+    """None for the door role, after the meeting, and if the requests cannot be read."""
+    unreadable: Text | None
+    """Why they cannot be read."""
+    instructions_of: Callable[[Request], Sequence[tuple[str, str, bool]]]
+    can_mail: bool
+    has_portal: bool
 
 
 @desk_page
 async def proxies(ctx: DeskContext) -> Response:
-    """List the proxies, with the form for another."""
-    return await _show(ctx)
+    """List the requests and the proxies, with the form for another."""
+    return await show_proxies(ctx)
 
 
-async def _show(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> Response:
+async def show_proxies(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> Response:
+    """Show the page, with the errors of one of its forms."""
     meeting = await read_meeting(ctx, numbers=True)
+    overview = None
+    unreadable = None
+    takes_requests = meeting.terms.max_proxies and meeting.state != MeetingState.ENDED
+    if takes_requests and ctx.may(REQUESTS_PATH):
+        try:
+            overview = await ctx.members(partial(read_overview, name=meeting.name))
+            meeting = overview.meeting
+        except LocalError as error:  # proxies must still be entered and revoked
+            unreadable = describe_error(error)
     listing = await ctx.members(lambda directory: read_proxy_list(directory, meeting))
     page = ProxiesPage(
         meeting=listing.meeting,
         errors=errors,
         filled=ctx.filled,
         listing=listing,
-        waiting_requests=listing.waiting_requests,
+        overview=overview,
+        unreadable=unreadable,
+        instructions_of=partial(_instructions_in_words, meeting, ctx.gettext),
+        can_mail=ctx.desk.organisation.mail.is_set_up,
+        has_portal=bool(overview and await asyncio.to_thread(portal_for, ctx.desk)),
     )
     return show_form(ctx, page)
+
+
+def _instructions_in_words(
+    meeting: Meeting, gettext: Translate, request: Request
+) -> list[tuple[str, str, bool]]:
+    """Return each instruction's vote, its answer, and whether it is for an earlier wording."""
+    described = list[tuple[str, str, bool]]()
+    for vote in meeting.votes:
+        if instruction := request.instructions.get(vote.name):
+            answer = absence.describe(instruction, vote, gettext)
+            title = subject_of(vote.draft) or vote.draft.title
+            described.append((title, answer, not instruction.fits(vote)))
+    return described
 
 
 @desk_page
@@ -85,9 +127,11 @@ async def give_proxy(ctx: DeskContext) -> Response:
     try:
         notice = await ctx.members(lambda directory: _record_proxy(directory, meeting, ctx.form))
     except FormError as invalid:
-        return await _show(ctx, invalid.errors)
+        return await show_proxies(ctx, invalid.errors)
     except MeetingRefused as refusal:
-        return await _show(ctx, [FieldError(_field_at_fault(refusal), refusal_text(refusal))])
+        return await show_proxies(
+            ctx, [FieldError(_field_at_fault(refusal), refusal_text(refusal))]
+        )
     return with_notice(ctx, PATH, notice)
 
 
@@ -154,6 +198,7 @@ async def revoke_proxy(ctx: DeskContext) -> Response:
 
 ROUTES = [
     Route(PATH, proxies),
+    Route(REQUESTS_PATH, proxies),  # where a refused decision shows the page
     Route("/meeting/members", suggest),
     Route("/meeting/proxy", give_proxy, methods=["POST"]),
     Route("/meeting/proxy/revoke", revoke_proxy, methods=["POST"]),

@@ -1,4 +1,4 @@
-"""Desk views of absent members' requests: their list, a paper form, and the pages to print."""
+"""Desk views of absent members' requests: deciding, a paper form, and the pages to print."""
 
 import asyncio
 from collections.abc import Callable, Mapping, Sequence
@@ -21,9 +21,10 @@ from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.meetings.request_overview import (
     MAX_DECIDED_AT_ONCE,
     RequestOverview,
+    known_chair,
     read_overview,
 )
-from quorate_office.roll.directory import Directory
+from quorate_office.roll.directory import Directory, Member
 from quorate_office.votes.lookup import look_up
 from quorate_web.desk.documents import document_response
 from quorate_web.desk.fields import FieldError, FormError
@@ -31,6 +32,7 @@ from quorate_web.desk.mail.portal_state import portal_for
 from quorate_web.desk.meetings.meeting_request import (
     MeetingFormPage,
     MeetingPage,
+    Notice,
     back_to,
     meeting_action,
     meeting_name,
@@ -38,30 +40,20 @@ from quorate_web.desk.meetings.meeting_request import (
     refusal_text,
     show,
     show_form,
+    with_notice,
 )
+from quorate_web.desk.meetings.proxies import PATH, REQUESTS_PATH, show_proxies
 from quorate_web.desk.portal.proxy_form import FormItem, filled_from, form_items, parse_request
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.form import Form
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 
-LIST = "/meeting/requests"
 FORM = "/meeting/request"
+_SAVED = lazy("The form is saved")
 _EXISTS = lazy(
     "Not saved: this member has a request already, shown here. Save again to replace it."
 )
-
-
-@dataclass(frozen=True, kw_only=True)
-class RequestsPage(MeetingFormPage):
-    """The requests, with the form for accepting them, and the attendance to expect."""
-
-    template = "desk/meetings/requests.html"
-
-    overview: RequestOverview
-    items_of: Callable[[Request], Sequence[FormItem]]
-    can_mail: bool
-    has_portal: bool
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -88,7 +80,7 @@ class PaperFormPage(MeetingFormPage):
 
 @dataclass(frozen=True)
 class Acceptance:
-    """The officer's decision on one ticked request."""
+    """The officer's decision on one request."""
 
     member: int
     row: str
@@ -102,35 +94,10 @@ async def _settle(ctx: DeskContext) -> tuple[Meeting, dict[int, Request]]:
     return await ctx.desk.run(lambda client: settle(client, ctx.desk.folder, meeting_name(ctx)))
 
 
-async def _read_overview(ctx: DeskContext) -> RequestOverview:
-    return await ctx.members(lambda directory: read_overview(directory, meeting_name(ctx)))
-
-
-@desk_page
-async def listing(ctx: DeskContext) -> Response:
-    """List the requests, with the quorum to expect."""
-    return await _show_list(ctx)
-
-
-async def _show_list(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> Response:
-    overview = await _read_overview(ctx)
-    meeting = overview.meeting
-    page = RequestsPage(
-        meeting=meeting,
-        filled=ctx.filled,
-        errors=errors,
-        overview=overview,
-        items_of=lambda request: form_items(meeting, request, ctx.gettext),
-        can_mail=ctx.desk.organisation.mail.is_set_up,
-        has_portal=bool(await asyncio.to_thread(portal_for, ctx.desk)),
-    )
-    return show_form(ctx, page)
-
-
 @desk_page
 async def sheets(ctx: DeskContext) -> Response:
     """Show each holder's instructions, for printing."""
-    overview = await _read_overview(ctx)
+    overview = await ctx.members(lambda directory: read_overview(directory, meeting_name(ctx)))
     meeting = overview.meeting
     page = InstructionsPage(
         meeting=meeting,
@@ -140,7 +107,7 @@ async def sheets(ctx: DeskContext) -> Response:
     return show(ctx, page)
 
 
-@meeting_action(LIST)
+@meeting_action(PATH)
 async def blank_form(ctx: DeskContext) -> Response:
     """Show the form without a name, for printing."""
     about, _ = await ctx.desk.run(
@@ -164,8 +131,8 @@ async def blank_form(ctx: DeskContext) -> Response:
 
 
 def parse_acceptances(form: Form, requests: Mapping[int, Request]) -> list[Acceptance]:
-    """Return the decisions on the ticked requests, oldest first."""
-    rows = _ticked_rows(form)
+    """Return the decisions on the chosen requests, oldest first."""
+    rows = _chosen_rows(form)
     acceptances = list[Acceptance]()
     for number, request in requests.items():
         row = rows.get(str(number))
@@ -179,15 +146,15 @@ def parse_acceptances(form: Form, requests: Mapping[int, Request]) -> list[Accep
     return acceptances
 
 
-def _ticked_rows(form: Form) -> dict[str, str]:
-    """Return the names of the ticked rows, by the member's number."""
-    rows = form.values("accept")[:MAX_DECIDED_AT_ONCE]
+def _chosen_rows(form: Form) -> dict[str, str]:
+    """Return the names of the rows that the pressed button accepts, by the member's number."""
+    rows = form.values("clear" if form.is_set("all") else "accept")[:MAX_DECIDED_AT_ONCE]
     return {row.partition("-")[0]: row for row in rows}
 
 
 @desk_page
 async def accept(ctx: DeskContext) -> Response:
-    """Accept the ticked requests, oldest first. One that fails does not hold up the others."""
+    """Accept the chosen requests, oldest first. One that fails does not hold up the others."""
     meeting, requests = await _settle(ctx)
     acceptances = parse_acceptances(ctx.form, requests)
     errors = list[FieldError]()
@@ -212,13 +179,13 @@ async def accept(ctx: DeskContext) -> Response:
 
     await ctx.members(accept_all)
     if errors:
-        return await _show_list(ctx, errors)
-    count = len(_ticked_rows(ctx.form))
+        return await show_proxies(ctx, errors)
+    count = len(_chosen_rows(ctx.form))
     title = lazy("Requests accepted: %(count)s", count=count)
-    return back_to(ctx, LIST, "warn" if warnings or not count else "good", [title, *warnings])
+    return back_to(ctx, PATH, "warn" if warnings or not count else "good", [title, *warnings])
 
 
-@meeting_action(LIST)
+@meeting_action(PATH)
 async def refuse(ctx: DeskContext) -> Response:
     """Refuse a request, with the reason that the member reads."""
     meeting, requests = await _settle(ctx)
@@ -226,7 +193,7 @@ async def refuse(ctx: DeskContext) -> Response:
     seen = ctx.form.value("seen")
     reason = ctx.form.value("reason")
     await ctx.members(lambda directory: absence.refuse(directory, meeting, number, seen, reason))
-    return back_to(ctx, LIST, "info", [lazy("The request is refused")])
+    return back_to(ctx, PATH, "info", [lazy("The request is refused")])
 
 
 def _request_of(requests: Mapping[int, Request], number: str) -> Request:
@@ -237,54 +204,95 @@ def _request_of(requests: Mapping[int, Request], number: str) -> Request:
     return Request(member=0, login="")
 
 
-@meeting_action(LIST)
+@meeting_action(PATH)
 async def paper_form(ctx: DeskContext) -> Response:
-    """Show or save a form that the officer types in. It replaces no request that was not shown."""
+    """Show a form, or accept it as the officer has typed it. It replaces no unseen request."""
     meeting, requests = await _settle(ctx)
     request = _request_of(requests, ctx.query("number"))
     form = ctx.form
+    chair = known_chair(meeting, requests)
     if not form.fields:
-        return await _show_paper_form(ctx, meeting, request)
+        return await _show_paper_form(ctx, meeting, request, chair)
 
-    def save(directory: Directory) -> None:
+    def save(directory: Directory) -> Notice:
         nonlocal request
         member = MeetingMembers(directory, meeting.terms).find(form.value("member"))
         require_entry(directory, meeting, member)
         request = requests.get(member.number, request)  # an error page shows this member's
-        submitted = parse_request(meeting, form)
-        absence.submit(
-            directory.client,
-            ctx.desk.folder,
-            meeting.name,
-            absence.Sender(member.number, member.login_id),
-            submitted.seen,
-            submitted.holder,
-            submitted.instructions,
-            is_edit=form.value("edits") == str(member.number),
-        )
+        return _save_form(directory, meeting, member, form)
 
     try:
-        await ctx.members(save)
+        return with_notice(ctx, PATH, await ctx.members(save))
     except absence.StaleFormError:
         errors = [FieldError("member", _EXISTS)]
     except FormError as invalid:
         errors = list(invalid.errors)
     except LocalError as error:
         errors = [FieldError("member", refusal_text(error))]
-    else:
-        return back_to(ctx, LIST, "good", [lazy("The form is saved")])
-    return await _show_paper_form(ctx, meeting, request, errors)
+    return await _show_paper_form(ctx, meeting, request, chair, errors)
+
+
+def _save_form(directory: Directory, meeting: Meeting, member: Member, form: Form) -> Notice:
+    """Withdraw or accept a member's form. Raises FormError and StaleFormError."""
+    client = directory.client
+    submitted = parse_request(meeting, form)
+    if submitted.holder is None:
+        sender = absence.Sender(member.number, member.login_id)
+        folder = directory.store.folder
+        absence.submit(client, folder, meeting.name, sender, submitted.seen, None, {})
+        return Notice("info", [lazy("Request withdrawn")])
+
+    typed = absence.TypedForm(
+        seen=submitted.seen,
+        holder=submitted.holder,
+        instructions=submitted.instructions,
+        chair=form.text("chair_name"),
+        is_guest=form.is_set("guest"),
+        despite_look_alikes=form.is_set("unlike"),
+        is_edit=form.value("edits") == str(member.number),
+    )
+    try:
+        given = absence.type_in(directory, meeting.name, member, typed)
+    except (LocalError, MeetingRefused) as error:
+        field = "holder" if typed.holder else "chair_name"
+        raise FormError(FieldError(field, refusal_text(error))) from None
+
+    proxies = client.get_meeting(meeting.name, numbers=True).proxies
+    holders = [proxy.holder for proxy in proxies if proxy.member == member.number]
+    if not holders or not (typed.holder or typed.chair):
+        return Notice("warn", [_SAVED, lazy("It counts once you have entered who the chair is.")])
+    names = MeetingMembers(directory, meeting.terms).names([member.number, *holders])
+    holds = lazy(
+        "%(holder)s holds the proxy of %(member)s",
+        holder=names[holders[0]],
+        member=names[member.number],
+    )
+    if given and given.warning:
+        return Notice("warn", [_SAVED, holds, error_text(given.warning)])
+    return Notice("good", [_SAVED, holds])
 
 
 async def _show_paper_form(
-    ctx: DeskContext, meeting: Meeting, request: Request, errors: Sequence[FieldError] = ()
+    ctx: DeskContext,
+    meeting: Meeting,
+    request: Request,
+    chair: int,
+    errors: Sequence[FieldError] = (),
 ) -> Response:
-    names = await read_names(ctx, meeting, [request.member])
+    """Show the form. `chair` is the number of the chair, or 0."""
+    for proxy in meeting.proxies:
+        if proxy.member == request.member and request.state == "accepted" and not request.holder:
+            chair = proxy.holder
+    names = await read_names(ctx, meeting, [request.member, chair])
     name = names.get(request.member, "")
+    stored = filled_from(meeting, request) | {
+        "member": [name],
+        "chair_name": [names.get(chair, "")],
+    }
     wordings = await asyncio.to_thread(read_former_wordings, ctx.desk.folder, meeting)
     page = PaperFormPage(
         meeting=meeting,
-        filled=ctx.filled or {**filled_from(meeting, request), "member": [name]},
+        filled=ctx.filled or stored,
         errors=errors,
         request=request,
         member=name,
@@ -294,8 +302,7 @@ async def _show_paper_form(
 
 
 ROUTES = [
-    Route(LIST, listing),
-    Route(LIST, accept, methods=["POST"]),
+    Route(REQUESTS_PATH, accept, methods=["POST"]),
     Route(FORM, paper_form, methods=["GET", "POST"]),
     Route(f"{FORM}/refuse", refuse, methods=["POST"]),
     Route("/meeting/proxy-form", blank_form),
