@@ -15,7 +15,7 @@ import { kindOf } from "/booth/formats/questions.js";
 import { openSecretVote } from "/booth/meeting/secret_vote.js";
 import { grouped, make } from "/booth/ui/dom.js";
 import { errorMessage, loadCatalogues, localized, numberFormat, setConventions, setLanguage, translate } from "/booth/ui/i18n.js";
-import { prose } from "/booth/ui/markdown.js";
+import { prose, withLinks } from "/booth/ui/markdown.js";
 import { caveats, riskNotice, weightNotice } from "/booth/ui/notices.js";
 import { deriveLookup, readCode } from "/booth/voter/codes.js";
 import { showOutcome } from "/looks/meeting-card.js";
@@ -132,7 +132,7 @@ function warnOfBrowser(error) {
 /** Replace the server's words above the ballots with the signed ones. Several questions stand in the forms. */
 function showWording({ description, questions }) {
   const asked = questions.flatMap((question, at) => [
-    make("h3", { class: "asked", id: questions.length === 1 && "asked", dir: "auto", translate: "no" }, questions.length > 1 && `${at + 1}. `, question.text),
+    make("h3", { class: "asked", id: questions.length === 1 && "asked", dir: "auto", translate: "no" }, questions.length > 1 && `${at + 1}. `, withLinks(question.text)),
     question.description && prose(question.description),
   ]);
   const words = make("div", { class: questions.length > 1 && "several" }, asked);
