@@ -71,11 +71,12 @@ def club(tmp_path: Path) -> Iterator[Club]:
 
 
 def cast(page: Page, *answers: str) -> None:
-    expect(page.locator(".ballot form")).to_have_count(len(answers))
-    for ballot, answer in zip(page.locator(".ballot").all(), answers, strict=True):
-        ballot.get_by_label(answer, exact=True).check()
-        ballot.get_by_role("button").click()
-        expect(ballot.locator(".cast.done")).to_be_visible()
+    rows = page.locator(".row")
+    expect(page.locator(".row .answers")).to_have_count(len(answers))
+    for row, answer in zip(rows.all(), answers, strict=True):
+        row.get_by_label(answer, exact=True).check()
+    page.locator(".ballot").get_by_role("button").click()
+    expect(rows.locator(".cast.done")).to_have_count(len(answers))
 
 
 def test_members_only_meeting_survives_mistakes_with_codes_and_stays_private(  # noqa: PLR0915 - one evening

@@ -17,6 +17,7 @@ from quorate_cli.options.meeting import (
     officer_folder,
     organisation_of,
 )
+from quorate_cli.options.proxy_form import FormOption, InstructOption, ReplaceOption, enter_form
 from quorate_cli.output import console
 from quorate_cli.output.meetings import (
     attendance_json,
@@ -30,9 +31,11 @@ from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.letters.enclosures import enclosures_for
 from quorate_office.letters.wording import Wording
 from quorate_office.meetings import door
+from quorate_office.meetings.absence import TypedForm
 from quorate_office.meetings.advance_codes import notice_for
 from quorate_office.meetings.members import is_guest
 from quorate_office.meetings.minutes import read_attendance
+from quorate_office.meetings.typed_instructions import read_instructions
 
 MembersArgument = Annotated[list[str], typer.Argument(metavar="MEMBER...", help=MEMBER_HELP)]
 
@@ -93,6 +96,9 @@ def proxy(  # noqa: PLR0913 - one argument per option
     yes: Annotated[
         bool, typer.Option("--yes", help="With --guest: they are no member of a similar name.")
     ] = False,
+    form: FormOption = False,
+    instruct: InstructOption = None,
+    replace: ReplaceOption = False,
     codes: CodesOption = None,
 ) -> None:
     """Record a member's proxy.
@@ -103,7 +109,12 @@ def proxy(  # noqa: PLR0913 - one argument per option
     Example: quorate meeting proxy agm "Ada Lovelace" --to "Ben Okri"
     """
     with settings.client() as client:
-        if guest:
+        if form or instruct:
+            directory, [member] = find_members(client, codes, name, [typed], guests=True)
+            instructions = read_instructions(client.get_meeting(name), instruct or ())
+            entered = TypedForm("", to, instructions, is_guest=guest, despite_look_alikes=yes)
+            holder, given = enter_form(directory, name, member, entered, replace=replace)
+        elif guest:
             directory, [member] = find_members(client, codes, name, [typed], guests=True)
             holder, given = door.give_proxy_to_guest(
                 directory, name, member, to, despite_look_alikes=yes
