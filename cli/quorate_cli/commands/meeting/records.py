@@ -18,6 +18,7 @@ from quorate_cli.options.meeting import (
     vote_name,
 )
 from quorate_cli.output import console
+from quorate_cli.output.documents import document_json
 from quorate_cli.output.meetings import agenda_json, attendees_json, meeting_json, vote_json
 from quorate_client import Client, QuorateError
 from quorate_client.files.output import AUDITORS_SHEET, MINUTES, write_output
@@ -169,6 +170,7 @@ def _minutes_json(content: Minutes) -> dict[str, object]:
     document["officers"] = [{"officer": row.officer, "by": row.by} for row in content.officers]
     for field in (notes.CHAIR, notes.SECRETARY, notes.TELLERS, notes.GENERAL):
         document[field] = content.notes.get(field)
+    document["documents"] = [document_json(attached) for attached in content.meeting.documents]
     document["corrections"] = content.corrections._asdict()
     return document
 
