@@ -104,6 +104,7 @@ def check_sheet_for_auditors(run, first):
     run("meeting minutes agm --for-auditors --output auditors.html")
     sheet = words_of(Path("auditors.html").read_text())
     assert "Present in person 17 Represented by proxy 3 Excluded Member 02" in sheet
+    assert "at least two thirds of the votes present or represented" in sheet
     assert f"Result hash {first['result']['digest']}" in sheet
     in_german = run("meeting minutes agm --for-auditors --language de")
     assert "Persönlich anwesend 17" in words_of(in_german)
@@ -167,7 +168,7 @@ def test_a_meeting_with_proxies_and_a_late_arrival_ends_in_its_minutes(run):
         "1. Approve the accounts? Adopted",
         "Yes 2 (",
         "Excluded Member 02 Entitled to vote 19",
-        "at least two thirds of the votes present or represented",
+        "two thirds of the votes present or represented",
         "Annulled An election officer gave this reason: Too &lt;few&gt;",
         "3. Never asked? Not put to the vote",
     ):
