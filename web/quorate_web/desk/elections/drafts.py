@@ -27,9 +27,9 @@ from quorate_office.sealed.setups import named_members
 from quorate_proto.signing.encoding import from_base64, to_base64
 from quorate_proto.v1.office_pb2 import Draft
 from quorate_web.desk.elections import progress
+from quorate_web.desk.elections.nomination_standing import standing_of
 from quorate_web.desk.elections.stated_rules import StatedRules, stated_rules
 from quorate_web.desk.hosting.before_opening import Card, check_before_opening
-from quorate_web.desk.nominations.standing import standing_of
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.form import Form
 from quorate_web.server.i18n import Text

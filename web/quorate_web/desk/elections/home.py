@@ -34,12 +34,12 @@ from quorate_proto.v1.election_pb2 import Election, Restore
 from quorate_proto.v1.office_pb2 import Draft, RollFreeze
 from quorate_web.desk.continuous_checks import TroubleReport, current_troubles, report_troubles
 from quorate_web.desk.elections.freezes import orphaned_freezes
+from quorate_web.desk.elections.nomination_standing import read_standings
 from quorate_web.desk.elections.progress import is_running
 from quorate_web.desk.elections.set_summary import was_interrupted
 from quorate_web.desk.elections.status import ElectionStatus, find_status
 from quorate_web.desk.hosting.chores import Chores, read_chores
 from quorate_web.desk.mail.mail_state import untold_removals
-from quorate_web.desk.nominations.standing import read_standings
 from quorate_web.desk.paging import PAGE_SIZE
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, offline_page

@@ -57,6 +57,7 @@ from quorate_web.desk.elections.key_backup import (
     send_backup,
     sent_backup,
 )
+from quorate_web.desk.elections.nomination_standing import standing_of
 from quorate_web.desk.elections.set_summary import (
     SetSummary,
     review_set,
@@ -66,7 +67,6 @@ from quorate_web.desk.elections.set_summary import (
 from quorate_web.desk.elections.stated_rules import StatedRules, stated_rules
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.hosting.before_opening import Card, check_before_opening
-from quorate_web.desk.nominations.standing import standing_of
 from quorate_web.desk.refusals import ACTION_ERRORS, DeskError, describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page, require_confirmed
 from quorate_web.server.form import FormFields

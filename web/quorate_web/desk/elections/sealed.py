@@ -34,12 +34,12 @@ from quorate_record.formats.definition import Definition
 from quorate_record.trustees.files import MAX_BYTES
 from quorate_web.desk.elections import progress
 from quorate_web.desk.elections.drafts import count_groups, groups_left_out, read_file_voters
+from quorate_web.desk.elections.nomination_standing import standing_of
 from quorate_web.desk.elections.relay_state import progress_of, trustee_page_hash
 from quorate_web.desk.elections.stated_rules import StatedRules, stated_rules
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.hosting.before_opening import Card, check_before_opening
 from quorate_web.desk.mail.mail_state import site_for
-from quorate_web.desk.nominations.standing import standing_of
 from quorate_web.desk.refusals import NO_FILE, DeskError
 from quorate_web.desk.request import DeskContext, confirmed, desk_page, require_confirmed
 from quorate_web.server.form import FormFields

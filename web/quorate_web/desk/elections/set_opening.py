@@ -19,6 +19,7 @@ from quorate_office.sealed.election_files import load_setup
 from quorate_web.desk.elections import progress
 from quorate_web.desk.elections.drafts import count_groups, groups_left_out
 from quorate_web.desk.elections.election_page import show_error
+from quorate_web.desk.elections.nomination_standing import standing_of
 from quorate_web.desk.elections.set_summary import (
     SetSummary,
     review_set,
@@ -27,7 +28,6 @@ from quorate_web.desk.elections.set_summary import (
 )
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.hosting.before_opening import Card, check_before_opening
-from quorate_web.desk.nominations.standing import standing_of
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page, require_confirmed
 from quorate_web.server.i18n import Text
