@@ -49,6 +49,7 @@ class Declaration(NamedTuple):
         withdrawn: how many had accepted, and then withdrew.
         declined: how many never accepted.
         groups: its district. Empty if the office is for all voters.
+        question: its question as the draft had it, in JSON. A new vote on a seat needs its rules.
         item: its number on a meeting's agenda.
     """
 
@@ -59,6 +60,7 @@ class Declaration(NamedTuple):
     withdrawn: int = 0
     declined: int = 0
     groups: Sequence[str] = ()
+    question: str = ""
     item: str = ""
 
 

@@ -81,7 +81,6 @@ def declare(live: LiveCall, office: int, seen: str, language: str) -> None:
         raise local_error(problem, code="declaration-unseen")
 
     key = live.keys[office]
-    district = tuple(live.district(office))
     unrefused = [nomination.state for nomination in judged if not nomination.reason]
     declaration = Declaration(
         live.text(office),
@@ -90,7 +89,8 @@ def declare(live: LiveCall, office: int, seen: str, language: str) -> None:
         refused=len(judged) - len(unrefused),
         withdrawn=unrefused.count("withdrawn"),
         declined=unrefused.count("declined"),
-        groups=district,
+        groups=tuple(live.district(office)),
+        question=json.dumps(slate.question.as_json(), ensure_ascii=False),
     )
     vote = _vote_of(live.ballot.meeting, key)
     declared = Declared(
@@ -99,7 +99,6 @@ def declare(live: LiveCall, office: int, seen: str, language: str) -> None:
         live.now_us,
         officer,
         language,
-        json.dumps(slate.question.as_json(), ensure_ascii=False),
         digest_nominees(live.call, judged),
         key,
         former_vote=vote.draft.written.decode() if vote else "",
@@ -184,7 +183,7 @@ def _store(live: LiveCall, office: int, declared: Declared | None) -> None:
         live.declared = live.records.declared(live.call)
         if live.ballot.meeting is not None:
             outcomes = [
-                DeclaredOutcome(other.declaration, other.question, key=other.key)
+                DeclaredOutcome(other.declaration, key=other.key)
                 for other in live.declared.values()
             ]
             live.records.put_outcomes(live.call.election, live.ballot.identity, outcomes)

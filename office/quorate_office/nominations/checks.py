@@ -9,7 +9,6 @@ from typing import NamedTuple
 from quorate_client import Client, LocalError, Meeting, MeetingVote, NotFound, WrittenElection
 from quorate_client.validation import from_microseconds
 from quorate_common.messages import Message
-from quorate_counting.definition import Definition
 from quorate_counting.people import awaits_candidates, people_in
 from quorate_counting.questions import Question
 from quorate_counting.same_person import in_several_offices
@@ -77,8 +76,6 @@ def draft_warnings(
     client: Client, folder: Path, source: Source, written: WrittenElection
 ) -> list[Message]:
     """Return the warnings about the nominations for a draft as it would open."""
-    if not isinstance(written, WrittenElection):  # until the last callers pass the whole draft
-        written = WrittenElection("", Definition("", tuple(written), (), 0))
     definition = written.definition
     keyed = keyed_questions(definition.questions)
     has_others = len(keyed) < len(definition.questions)

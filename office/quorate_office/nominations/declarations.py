@@ -56,7 +56,7 @@ def is_as_declared(office: Declared, question: Question, district: Collection[st
         alternatives = (asked.write_ins, asked.none_of_the_above, asked.default_option)
         return asked.text, asked.seats, asked.choices, alternatives
 
-    declared = Question.from_json(json.loads(office.question))
+    declared = Question.from_json(json.loads(office.declaration.question))
     return essence(question) == essence(declared) and set(district) == set(
         office.declaration.groups
     )
@@ -150,7 +150,7 @@ def plan_opening(folder: Path, source: Source, draft: WrittenElection) -> Openin
     for office in declared.values():
         concerned = set(office.declaration.groups or everybody)
         untold = sorted(concerned - told_groups[office.office])
-        outcomes.append(DeclaredOutcome(office.declaration, office.question, untold))
+        outcomes.append(DeclaredOutcome(office.declaration, untold))
     return Opening(_joined(_without_questions(draft, decided_ids), parts), outcomes)
 
 

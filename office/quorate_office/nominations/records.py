@@ -221,7 +221,6 @@ class Declared(NamedTuple):
 
     Attributes:
         language: that of its text on the ballot.
-        question: as it was at that moment, in JSON.
         nominees_digest: the `declarations.digest_nominees` of that moment.
         key: its question's `question_key` at that moment.
         former_vote: in a meeting, the draft of its vote before the question was taken out.
@@ -233,7 +232,6 @@ class Declared(NamedTuple):
     at_us: int
     officer: str
     language: str
-    question: str
     nominees_digest: str
     key: str
     former_vote: str = ""
@@ -244,13 +242,11 @@ class DeclaredOutcome(NamedTuple):
     """A declaration that belongs to the result of an election or a meeting.
 
     Attributes:
-        question: as in `Declared`. A new vote on one of its seats follows it.
         untold_groups: the groups that it concerns, but whose ballots do not state it.
         key: the `question_key` of its office.
     """
 
     declaration: Declaration
-    question: str
     untold_groups: Sequence[str] = ()
     key: str = ""
 

@@ -78,7 +78,7 @@ def _declared_in_meeting(client: Client, store: Store, vote: Vote) -> list[Decla
     numbers = vote_numbers(meeting)
     questions = meeting_questions(meeting)
     declarations = list[Declaration]()
-    for declaration, _, _, key in outcomes:
+    for declaration, _, key in outcomes:
         item = vote_in(key)
         # An interrupted declaration has left its question on the agenda.
         is_asked = key in questions and questions[key].text.split() == declaration.text.split()
