@@ -1,6 +1,7 @@
 """How fast a meeting is over HTTP, over the web servers' own HTTPS, and behind Caddy with HTTP/2.
 
     PYTHONPATH=tests python benchmarks/meeting.py [--quick] [--kill] [--large 5000] [--overload]
+        [--downloads 100]
 
 Each of the three gets a new cluster. Three nodes, three web servers with their default limits, the
 desk, Caddy and the phones share this machine, and all phones have one address. The chair's clicks
@@ -9,6 +10,7 @@ Exits with 1 if a result differs from the acknowledged ballots.
 
 Phones keep their connections, time out and retry as the meeting's page does. They wait through a
 debate before the first vote. In each vote, all tap at the same instant.
+With --downloads, so many members start to fetch a document of 10 MiB as each vote opens.
 
 In a secret vote, a phone has the question once it has fetched the signed definition. Real phones
 seal their ballots on their own processors, so these do it before the clock starts. They check their
@@ -28,6 +30,7 @@ import time
 from asyncio.sslproto import SSLProtocol
 from collections import Counter
 from contextlib import AsyncExitStack
+from hashlib import sha256
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
@@ -36,6 +39,7 @@ from beside_etcd.processes import cpu_s, resident_bytes
 from caddy import caddy_command
 from meeting_report import CAST, DEBATED, KILLED, OVERLOAD, PEAK, STEPS, WAYS, ratios, show_hall
 from quorate_client import QuorateError, event_loop
+from quorate_common.attachments import MAX_DOCUMENT_BYTES
 from quorate_office.meetings import votes
 from quorate_operations.cluster_folder import DESK_LINK
 from quorate_operations.demo.checker import NodeAnswer, VoterOutcomes
@@ -51,6 +55,7 @@ from quorate_operations.processes.tasks import running
 from quorate_operations.supervisor.run import LOGS, Supervisor
 from quorate_web.desk.request import LOGIN_PATH
 from support.pages.https import write_certificate
+from support.samples.documents import pdf
 
 PROJECTOR_RELOAD_S = 0.4
 IDLE_S, SETTLE_S = 10.0, 2.0
@@ -147,6 +152,7 @@ class Benchmark(Demo):
         self.figures["votes"] = self.votes
         self._options, self._way, self._phones = options, way, phones
         self._caddy: ChildProcess | None = None
+        self._document_path = ""
 
     async def hold(self, supervisor: Supervisor) -> None:
         """Measure the nodes at rest with and without phones, the check-in, and the votes."""
@@ -155,6 +161,8 @@ class Benchmark(Demo):
             await self._start_site(hall, stack)
             has_secrets = "secret" in self._options.votes or self._options.node_down
             await hall.convene(self._phones, secret_votes=has_secrets)
+            if self._options.downloads:
+                await self._attach_document(hall)
             desk = Desk(self._folder, hall.folder, next(iter(hall.web_servers)))
             process = await start_process(desk.command, self._folder / LOGS / "desk.log")
             stack.push_async_callback(process.stop)
@@ -191,6 +199,20 @@ class Benchmark(Demo):
         self._caddy = await start_process(command, self._folder / LOGS / "caddy.log")
         stack.push_async_callback(self._caddy.stop, grace_s=0)
         await hall.use_site(lambda: [Http2Server(url, tls)])
+
+    async def _attach_document(self, hall: Hall) -> None:
+        content = pdf(size=MAX_DOCUMENT_BYTES)
+        await hall.chair(lambda client: client.attach_document(MEETING, "Budget.pdf", content))
+        self._document_path = f"/documents/file?name={MEETING}&sha256={sha256(content).hexdigest()}"
+
+    async def _download(self, phone: Phone) -> None:
+        """Fetch the document. Only its size is checked, to spare the machine's CPU."""
+        sizes = list[int]()
+        await phone.servers[0].request(
+            self._document_path, on_data=lambda data: sizes.append(len(data))
+        )
+        if sum(sizes) != MAX_DOCUMENT_BYTES:
+            raise QuorateError(f"a phone got {sum(sizes)} bytes of the document")
 
     async def _idle_cpu(self) -> float | None:
         """Return the share of one core that all nodes use while nothing happens."""
@@ -276,6 +298,8 @@ class Benchmark(Demo):
         await asyncio.sleep(SETTLE_S)
         leader = await find_leader(self.profile)
         before, opened = self._counters(hall), time.monotonic()
+        readers = [] if killer else hall.phones[: self._options.downloads]
+        downloads = asyncio.gather(*map(self._download, readers))
         await chair.click("/meeting/open", vote=name, seen=vote.draft.digest.hex())
         question_s = await hall.all_show(name, "open") - opened
         rng = random.Random(name)  # noqa: S311 - it decides choices
@@ -293,6 +317,9 @@ class Benchmark(Demo):
         await chair.until(text, 'class="verdict')
         result_s = time.monotonic() - closed
         phones_s = await hall.all_show(name, "result") - closed
+        await downloads
+        if readers:
+            self._display.show(f"downloads ended within {time.monotonic() - opened:.1f} s")
         counted = self._since(hall, before)
         results = await hall.chair(lambda client: client.get_results(name))
         answer = NodeAnswer({each.choice: each.count for each in results.counts}, digest=b"-")
@@ -320,6 +347,7 @@ def parse_options() -> argparse.Namespace:
     add("--node-down", action="store_true", help="add a secret vote without n3")
     add("--large", type=int, default=0, metavar="PHONES", help="compare with a larger meeting")
     add("--overload", action="store_true", help="offer the largest meeting 4 times its peak rate")
+    add("--downloads", type=int, default=0, metavar="PHONES", help="that fetch a document per vote")
     add("--quick", action="store_true", help=f"no idle CPU, and the defaults {QUICK}")
     add("--short-idle", action="store_true", help="with --over caddy: as on several servers")
     add("--json", action="store_true")

@@ -77,6 +77,7 @@ class FullRunner(Runner[Stage]):
         stage = self.cluster
         answers = self._last_answers
         answers["stores"] = await self.workload.stores()
+        await self.workload.documents.check(await self.workload.connect_to_each())
         answers["paper"] = await self.workload.paper()
         answers["sealed"] = await self.workload.sealed()
         await stage.for_each(stage.kill)

@@ -151,6 +151,8 @@ class Election:
     disputed: set = field(default_factory=set)
     notices: list = field(default_factory=list)
     remarks: list = field(default_factory=list, kw_only=True)
+    documents: dict = field(default_factory=dict, kw_only=True)
+    """The content of each by its file name, or None once it is withdrawn."""
     withdrawn: list = field(default_factory=list, kw_only=True)
     paper_days: int = 0
     marks: dict = field(default_factory=dict)

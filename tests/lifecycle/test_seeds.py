@@ -14,6 +14,7 @@ from lifecycle import (
     test_committees,
     test_disclosures,
     test_districts,
+    test_documents,
     test_follow_ups,
     test_nominations,
     test_remarks,
@@ -110,6 +111,7 @@ def test_the_gate_takes_every_kind_of_step_and_mishap():
     assert set(" ".join(GATE.values()).split()) == KINDS - scripted
     written_steps = [*test_sign_in.STEPS, *test_absence.STEPS, *test_disclosures.BEGINNING]
     written_steps += test_board.STEPS + test_nominations.STEPS + test_spares.STEPS
+    written_steps += test_documents.STEPS
     stories_with_kinds = test_restores.STORIES | test_bylaws.STORIES | test_committees.STORIES
     for steps, _ in stories_with_kinds.values():
         written_steps += steps

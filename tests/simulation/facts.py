@@ -20,6 +20,7 @@ _LOGGED = tuple(
     for what in (
         *b"draft close close-early freeze thaw outcome resume".split(),
         *(b"withdraw-candidate", b"casting-vote", b"write-ins", b"remark"),
+        *b"document withdraw-document".split(),
         *b"delete erase retention clock-back set set-give-up".split(),
         *b"meeting meeting-begin meeting-vote meeting-proxy meeting-revoke".split(),
         *b"meeting-end meeting-show paper paper-ballots paper-done".split(),

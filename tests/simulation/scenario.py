@@ -42,6 +42,8 @@ BOARDS_EVERY = 8  # from seed FIRST_WITH_BOARDS on
 FIRST_WITH_BOARDS = 101
 DISTRICTS_EVERY = 8  # from seed FIRST_WITH_DISTRICTS on
 FIRST_WITH_DISTRICTS = 1003
+DOCUMENTS_EVERY = 8  # from seed FIRST_WITH_DOCUMENTS on
+FIRST_WITH_DOCUMENTS = 3005
 WRONG_CLOCK_EVERY = 11
 WRITE_INS_EVERY = 8  # sealed ones, from seed FIRST_WITH_WRITE_INS on
 FIRST_WITH_WRITE_INS = 2004
@@ -98,6 +100,7 @@ def _run(seed: int, size: int, began: float, *, keep_trace: bool, until: str) ->
         with_electorates=seed % ELECTORATES_EVERY == 2,
         with_boards=seed in range(FIRST_WITH_BOARDS, seed + 1, BOARDS_EVERY),
         with_districts=seed in range(FIRST_WITH_DISTRICTS, seed + 1, DISTRICTS_EVERY),
+        with_documents=seed in range(FIRST_WITH_DOCUMENTS, seed + 1, DOCUMENTS_EVERY),
         with_bylaws=seed % BYLAWS_EVERY == 2,
         with_wrong_clock=seed % WRONG_CLOCK_EVERY == 0,
         with_sealed_write_ins=seed in range(FIRST_WITH_WRITE_INS, seed + 1, WRITE_INS_EVERY),

@@ -38,6 +38,7 @@ EXTENDED = (pytest.mark.long, pytest.mark.extended)
         pytest.param(3, range(2, 4), marks=pytest.mark.long),  # electorates, and a meeting
         pytest.param(3, range(109, 110), marks=EXTENDED),  # a board's decisions
         pytest.param(3, range(1003, 1004), marks=EXTENDED),  # sets of elections
+        pytest.param(3, range(3005, 3006), marks=EXTENDED),  # documents
         pytest.param(5, range(1, A_FEW // 2 + 1), marks=pytest.mark.long),
         pytest.param(3, range(1, A_FEW + 1), marks=EXTENDED),
         pytest.param(3, range(A_FEW + 1, SEEDS + 1), marks=EXTENDED),

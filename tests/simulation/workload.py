@@ -15,6 +15,7 @@ from simulation.client_requests import Requests
 from simulation.clients import Clients
 from simulation.desks import SimulatedStore
 from simulation.districts import SimDistricts
+from simulation.documents import SimDocuments
 from simulation.electorates import SimElectorates
 from simulation.history import History
 from simulation.leavers import Leavers
@@ -41,6 +42,7 @@ class Workload:
         with_electorates: whether elections with their own electorates are held too.
         with_boards: whether a board of named voters takes decisions too.
         with_districts: whether sets of elections are announced too.
+        with_documents: whether officers attach and withdraw documents too.
         with_bylaws: whether one officer asks the questions that bylaws demand.
         with_wrong_clock: whether all machines have a wrong time for a while.
         with_sealed_write_ins: whether a secret ballot has cumulative votes and write-ins.
@@ -58,6 +60,7 @@ class Workload:
         with_electorates: bool = False,
         with_boards: bool = False,
         with_districts: bool = False,
+        with_documents: bool = False,
         with_bylaws: bool = False,
         with_wrong_clock: bool = False,
         with_sealed_write_ins: bool = False,
@@ -76,6 +79,7 @@ class Workload:
         self._with_bylaws = with_bylaws
         self._with_boards = with_boards
         self._with_districts = with_districts
+        self._with_documents = with_documents
 
     async def run(self, until: float) -> None:
         """Work until then, and until all is answered or given up."""
@@ -99,6 +103,8 @@ class Workload:
             clients.append(SimBoards(self._requests, self._history, self._rng).work())
         if self._with_districts:
             clients.append(SimDistricts(self._requests, self._history, self._rng).work())
+        if self._with_documents:
+            clients.append(SimDocuments(self._requests, self._history, self._rng).work())
         if self._with_wrong_clock:
             clients.append(self.wrong_clock.work())
         elif self._with_sealed_write_ins:  # a run has room for one `AuditedElection`

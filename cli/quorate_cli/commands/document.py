@@ -16,7 +16,7 @@ from quorate_cli.output.times import format_time
 from quorate_client.files.io import read_file_or_pipe
 from quorate_client.files.output import write_output
 from quorate_common.attachments import MAX_DOCUMENT_BYTES
-from quorate_office.elections import documents
+from quorate_office.votes import documents
 from quorate_proto.v1.attachment_pb2 import Document
 
 app = typer.Typer(help="Attach PDF files to a meeting, an agenda item or an election.")

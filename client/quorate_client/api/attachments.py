@@ -106,13 +106,19 @@ class AttachmentApi(RollApi, AdminApi):
         digest = sha256(content).digest()
         fields = _document_fields(name, file_name, digest) | {"size": len(content)}
         await self._check_format_10()
-        await self._upload(
-            self._routes.officers("registrar"),
-            lambda channel, left_s: AttachmentServiceStub(channel).PutDocument(
-                _stream_document(content, digest), timeout=left_s
-            ),
-            extra_s=len(content) / _SLOW_UPLOAD_BYTES_PER_S,
-        )
+        try:
+            await self._upload(
+                self._routes.officers("registrar"),
+                lambda channel, left_s: AttachmentServiceStub(channel).PutDocument(
+                    _stream_document(content, digest), timeout=left_s
+                ),
+                extra_s=len(content) / _SLOW_UPLOAD_BYTES_PER_S,
+            )
+        except (NotDone, Unknown) as error:
+            # An upload changes nothing by itself, but an earlier call may have sent the action.
+            if action_id is None:
+                raise NotDone(str(error)) from error
+            raise Unknown(str(error), action_id) from error
         return await self.submit_action("document", fields, act_id=action_id)
 
     async def withdraw_document(

@@ -28,7 +28,6 @@ from quorate_common.sample_members import GROUP, is_practice
 from quorate_counting.definition import ELECTION_CODES, MEMBERS, Definition
 from quorate_office.election_toml import Table
 from quorate_office.elections import drafting, manage
-from quorate_office.elections.documents import forget_draft
 from quorate_office.elections.sample_members import MARKER, is_running, sample_letters
 from quorate_office.i18n import SOURCE_LANGUAGE, translations
 from quorate_office.mail import Mailer
@@ -44,6 +43,7 @@ from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.store.database import Store
 from quorate_office.store.documents import Documents
 from quorate_office.store.schema.documents import PRACTICE
+from quorate_office.votes.documents import forget_draft
 from quorate_office.votes.draft_files import unannounced_files
 from quorate_office.votes.lookup import announced_names, look_up
 from quorate_proto.v1.roll_pb2 import Voter

@@ -12,6 +12,7 @@ from chaos.load.boards import Board
 from chaos.load.clients import LoadClient, one_node_client
 from chaos.load.desks import RealStore, store_final
 from chaos.load.districts import Districts
+from chaos.load.documents import Documents
 from chaos.load.importing import Importer
 from chaos.load.leavers import Leavers
 from chaos.load.meetings import Meeting
@@ -65,6 +66,7 @@ class FullWorkload(Workload):
         self.rekeying = Rekeying(self.recorder, rng)
         self.board = Board(self.recorder, rng)
         self.districts = Districts(self.recorder, rng)
+        self.documents = Documents(self.recorder, rng)
         self.store_calls: Sequence[StoreCall] = ()
         self._has_officers = officers
         self._has_sealed = sealed
@@ -99,6 +101,7 @@ class FullWorkload(Workload):
             tasks.create_task(self.rekeying.keep_racing(officer, stopping))
             tasks.create_task(self.board.keep_deciding(officer, stopping))
             tasks.create_task(self.districts.keep_electing(officer, stopping))
+            tasks.create_task(self.documents.keep_attaching(officer, stopping))
             tasks.create_task(self._paper.keep_racing(officer, stopping))
         if self._has_sealed:
             tasks.create_task(self._sealed.keep_holding(stopping))

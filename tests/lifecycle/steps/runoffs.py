@@ -25,6 +25,7 @@ def hold_runoff(world, choose):
         codes={},
         announced={},
         remarks=[],
+        documents={},
     )
     winner = choose.pick("winner", runoff.choices)
     world.log(f"{winner} is {'elected' if elects_people else 'chosen'} in the run-off {runoff}")

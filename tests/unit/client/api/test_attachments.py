@@ -5,7 +5,7 @@ from hashlib import sha256
 import pytest
 
 from quorate_client import Untrusted
-from quorate_common.attachments import MAX_ATTACHMENT_BYTES
+from quorate_common.attachments import MAX_ATTACHMENT_BYTES, MAX_DOCUMENT_BYTES
 from quorate_proto.v1.attachment_pb2 import GetAttachmentRequest, GetAttachmentResponse
 
 PHOTO_HASH = sha256(b"a photo").hexdigest()
@@ -29,3 +29,17 @@ async def test_malformed_hash_is_refused(scripted, digest):
 async def test_empty_or_oversized_attachment_is_refused(scripted, size):
     with pytest.raises(ValueError, match=f"1 to {MAX_ATTACHMENT_BYTES} bytes"):
         await scripted.client.put_attachment(bytes(size))
+
+
+@pytest.mark.parametrize(
+    ("file_name", "content", "problem"),
+    [
+        ("Budget.pdf", b"<html>", "must be a PDF"),
+        ("Budget.pdf", b"%PDF-".ljust(MAX_DOCUMENT_BYTES + 1), "must be a PDF"),
+        ("../Budget.pdf", b"%PDF-", "file_name must"),
+    ],
+    ids=["page", "large", "path"],
+)
+async def test_wrong_document_is_refused(scripted, file_name, content, problem):
+    with pytest.raises(ValueError, match=problem):
+        await scripted.client.attach_document("agm", file_name, content)

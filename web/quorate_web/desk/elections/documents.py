@@ -10,8 +10,8 @@ from starlette.routing import Route
 from quorate_client import ActionOutcome, InvalidRequest, LocalError, Meeting, NotFound
 from quorate_common.attachments import MAX_DOCUMENT_BYTES, MAX_TOTAL_BYTES
 from quorate_common.files.reading import MIB
-from quorate_office.elections import documents
 from quorate_office.sealed.election_files import load_setup
+from quorate_office.votes import documents
 from quorate_office.votes.agenda_numbers import vote_numbers
 from quorate_office.votes.lookup import look_up
 from quorate_office.votes.vote import RUNNING, Vote, VoteKind
