@@ -74,6 +74,7 @@ class Ballot:
         is_annulled: the election is annulled, so another draft can take its nominations over.
         is_removed: that was before its first ballot, so the cluster no longer has its questions.
         identity: the `Vote.identity` of the announced election, or of the meeting.
+        ends_us: the end of the announced election.
         has_other_questions: some questions take no nominations, such as motions.
         meeting: the meeting, if the questions are those of its votes.
         save: None while a draft cannot be changed.
@@ -96,6 +97,7 @@ class Ballot:
     is_annulled: bool = False
     is_removed: bool = False
     identity: bytes = b""
+    ends_us: int = 0
     has_other_questions: bool = False
     meeting: Meeting | None = field(default=None, compare=False, repr=False)
     save: Save | None = field(default=None, compare=False, repr=False)
@@ -152,7 +154,7 @@ def _read_announced(
     if vote.is_deleted:
         return None
     written = set_draft or _read_election(client, vote)
-    ballot = _of_draft(written, (), None)
+    ballot = replace(_of_draft(written, (), None), ends_us=vote.ends_us)
     return replace(ballot, is_settled=True, is_annulled=vote.is_annulled, identity=vote.identity)
 
 

@@ -16,7 +16,7 @@ from quorate_counting.publishing.desk_facts import Declaration
 from quorate_office.meetings.agenda import reword_vote
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.meetings.votes import is_unopened
-from quorate_office.nominating.calls import LiveCall
+from quorate_office.nominating.calls import LiveCall, require_ballot
 from quorate_office.nominating.filling import Slate, plan_slate
 from quorate_office.nominations.declarations import (
     digest_nominees,
@@ -28,10 +28,12 @@ from quorate_office.nominations.records import (
     Declared,
     DeclaredOutcome,
     Nomination,
+    SourceKind,
     question_key,
     short_digest,
     vote_in,
 )
+from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_record.meetings import VoteDraft
 
 
@@ -125,8 +127,7 @@ def take_back(live: LiveCall, office: int) -> None:
     if declared is None:
         return
     if not can_take_back(live, office):
-        problem = "the ballot is fixed, and can no longer be changed"
-        raise local_error(problem, code="nominations-ballot-fixed")
+        raise _ballot_fixed()
     meeting = live.ballot.meeting
     vote = _vote_of(meeting, declared.key)
     if meeting is not None and vote is not None:
@@ -166,8 +167,8 @@ def mail_declarations(live: LiveCall) -> None:
 
     def mark() -> None:
         for declared in live.records.declared(live.call).values():
-            if not declared.is_mailed:
-                live.records.put_declared(live.call, declared._replace(is_mailed=True))
+            if not declared.mailed_us:
+                live.records.put_declared(live.call, declared._replace(mailed_us=live.now_us))
 
     live.change(mark)
 
@@ -188,7 +189,20 @@ def _store(live: LiveCall, office: int, declared: Declared | None) -> None:
             ]
             live.records.put_outcomes(live.call.election, live.ballot.identity, outcomes)
 
-    live.change(store)
+    source = live.call.source
+    if source.kind != SourceKind.FILE:
+        live.change(store)
+        return
+    # Opening a file reads its declarations more than once, and holds this lock meanwhile.
+    with SetupFolder(live.directory.store.folder / source.name).locked():
+        if require_ballot(live.directory, source).save is None:
+            raise _ballot_fixed()
+        live.change(store)
+
+
+def _ballot_fixed() -> LocalError:
+    problem = "the ballot is fixed, and can no longer be changed"
+    return local_error(problem, code="nominations-ballot-fixed")
 
 
 def _vote_of(meeting: Meeting | None, key: str) -> MeetingVote | None:

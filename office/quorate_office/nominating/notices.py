@@ -32,6 +32,8 @@ from quorate_office.relay.turn_mail import compose_note
 from quorate_office.roll.directory import Member
 from quorate_office.roll.languages import language_of
 
+_NEWS_FOR_US = 14 * 86_400 * 1_000_000
+"""After this time, a member who joins or gets a new address is no longer sent an `Ending`."""
 _IN_THEIR_NAME = frozenset(
     {StepKind.ACCEPTED, StepKind.DECLINED, StepKind.WITHDRAWN, StepKind.EDITED}
 )
@@ -67,12 +69,15 @@ class Ending:
         self._live = live
         ballot = live.ballot
         moves = [step for step in live.records.steps(live.call) if not step.nomination]
-        self.is_early = bool(moves) and moves[-1].kind == StepKind.CLOSED
-        self._mailed = [office.declaration for office in live.declared.values() if office.is_mailed]
+        recent_us = live.now_us - _NEWS_FOR_US
+        closes = [step for step in moves[-1:] if step.kind == StepKind.CLOSED]
+        self.is_early = any(step.at_us > recent_us for step in closes)
+        self._mailed = list[Declaration]()
         self._outcomes = list[DeclaredOutcome]()
-        if ballot.is_annulled:
-            self._mailed = []
-        elif ballot.is_settled:
+        if not ballot.is_settled:
+            mailed = [office for office in live.declared.values() if office.mailed_us > recent_us]
+            self._mailed = [office.declaration for office in mailed]
+        elif not ballot.is_annulled and ballot.ends_us > recent_us:
             outcomes = live.records.outcomes(ballot.election, ballot.identity)
             self._outcomes = [outcome for outcome in outcomes if outcome.untold_groups]
 

@@ -65,5 +65,5 @@ def _standing_of(live: LiveCall) -> Standing:
         is_unfinished=is_unfinished,
         declarations=[office.declaration for office in live.declared.values()],
         is_nothing_contested=is_uncontested,
-        is_mailed=is_uncontested and all(office.is_mailed for office in live.declared.values()),
+        is_mailed=is_uncontested and all(office.mailed_us for office in live.declared.values()),
     )

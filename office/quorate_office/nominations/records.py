@@ -224,7 +224,7 @@ class Declared(NamedTuple):
         nominees_digest: the `declarations.digest_nominees` of that moment.
         key: its question's `question_key` at that moment.
         former_vote: in a meeting, the draft of its vote before the question was taken out.
-        is_mailed: nothing is contested, and an officer has had it mailed to the members.
+        mailed_us: when an officer had it mailed, since nothing is contested. Otherwise 0.
     """
 
     declaration: Declaration
@@ -235,7 +235,7 @@ class Declared(NamedTuple):
     nominees_digest: str
     key: str
     former_vote: str = ""
-    is_mailed: bool = False
+    mailed_us: int = 0
 
 
 class DeclaredOutcome(NamedTuple):

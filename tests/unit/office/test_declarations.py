@@ -91,6 +91,7 @@ class Club:
             editable=set(questions),
             question_groups=districts_of(self.draft),
             save=Mock(),
+            ends_us=2 * DEADLINE_US,
         )
         return LiveCall(self.directory, self.records.call(SOURCE), replace(ballot, **changes))
 
@@ -190,6 +191,15 @@ def test_nothing_is_declared_or_taken_back_after_the_opening(club):
     assert refusal_code(declaring.declare, opened, 0, "", "en") == "nominations-over"
 
 
+def test_file_that_was_opened_meanwhile_takes_no_declaration(club, monkeypatch):
+    live = club.live()
+    live.call = CALL._replace(source=Source(SourceKind.FILE, "board.toml"))
+    monkeypatch.setattr(declaring, "require_ballot", Mock(return_value=Mock(save=None)))
+    seen = declaring.digest_slate([])
+    assert refusal_code(declaring.declare, live, 1, seen, "en") == "nominations-ballot-fixed"
+    assert not club.records.declared(CALL)
+
+
 def test_declared_office_takes_no_nomination_until_it_is_taken_back(club):
     club.declare()
     assert refusal_code(club.stand, ANN) == "nominations-declared"
@@ -239,6 +249,8 @@ def test_without_a_contest_nothing_opens_and_the_declaration_is_mailed(club):
     assert Ending(club.live()).readers() == []
     declaring.mail_declarations(club.live())
     assert Ending(club.live()).readers() == [ANN, BEN]
+    club.now += timedelta(days=15)
+    assert Ending(club.live()).readers() == []
 
 
 def test_district_without_a_ballot_is_told_by_mail(club):

@@ -87,7 +87,7 @@ DECLARATIONS = Table(
         declaration TEXT NOT NULL,  -- JSON
         office INTEGER NOT NULL, at_us INTEGER NOT NULL, officer TEXT NOT NULL,
         language TEXT NOT NULL, nominees_digest TEXT NOT NULL,
-        key TEXT NOT NULL, former_vote TEXT NOT NULL, is_mailed INTEGER NOT NULL,
+        key TEXT NOT NULL, former_vote TEXT NOT NULL, mailed_us INTEGER NOT NULL,
         PRIMARY KEY (call, office)
     );
     """,
