@@ -36,4 +36,5 @@ def describe_being_left_out(title: str, committee: str, gettext: Translate) -> t
         "because of a conflict of interest, so you cannot vote on it. You will get the result. If "
         "you think that this is wrong, tell the other members now."
     )
+    committee = committee or gettext("Board or committee")  # data format 9 keeps no name
     return subject.format(title=one_line(title)), news.format(committee=one_line(committee))
