@@ -27,7 +27,6 @@ from quorate_counting.definition import LASTING_CODES
 from quorate_office.committees.recusals import for_whole_committee, whole_committee
 from quorate_office.election_toml import USUAL_PAPER_DAYS, Table, write_attachments
 from quorate_office.elections import draft_places, drafting, set_drafts
-from quorate_office.elections.documents import follow_draft
 from quorate_office.elections.refusals import EndPassedError
 from quorate_office.elections.runoff import questions_to_repeat, sealed_terms
 from quorate_office.elections.usual_groups import usual_groups
@@ -37,6 +36,7 @@ from quorate_office.refusal import Refused
 from quorate_office.roll import named_voters
 from quorate_office.roll.shares.units import UnitError
 from quorate_office.sealed.election_files import load_setup
+from quorate_office.votes.documents import follow_draft
 from quorate_office.votes.draft_files import is_kept_in_file
 from quorate_office.votes.lookup import announced_names, election_or_empty, look_up, look_up_or_none
 from quorate_office.votes.vote import Vote
