@@ -89,7 +89,7 @@ def plan_invitations(live: LiveCall, portal: str, stored: Mapping[str, Delivery]
 
 def _ending_facts(live: LiveCall, ending: Ending, member: Member) -> set[str]:
     """Return the ids of what a member must hear once nominations are over."""
-    facts = {short_digest(declaration) for declaration in ending.declarations(member)}
+    facts = {short_digest(office.text, office.elected) for office in ending.declarations(member)}
     if ending.is_early:
         facts.add(short_digest(_CLOSED, live.call.deadline_us))
     return facts
