@@ -47,6 +47,7 @@ from quorate_office.sealed.kept_passphrases import keeps_passphrases, kept_passp
 from quorate_office.sealed.key_records import record_abandoned
 from quorate_office.sealed.passphrase import forget_passphrases
 from quorate_office.sealed.setup_folder import SetupFolder, delete_document, missing_keys
+from quorate_office.votes.documents import forget_draft
 from quorate_office.votes.lookup import look_up_or_none, read_sealed
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import Election
@@ -127,8 +128,18 @@ def thaw(client: Client, setup: SetupFolder, *, discard: bool = False) -> Action
         if discard and result.outcome == ActionOutcome.DONE:
             forget_passphrases(setup.file.parent, setup.file.name)
             forget_call(setup.file.parent, setup.source)
-            setup.delete()
+            _delete_draft(client, setup)
     return result
+
+
+def _delete_draft(client: Client, setup: SetupFolder) -> None:
+    """Delete a setup's files, and then its draft's documents."""
+    name = ""
+    with suppress(LocalError):  # a draft can be discarded even if its file is faulty
+        name = setup.written().name
+    setup.delete()
+    if name:
+        forget_draft(client, setup.file.parent, name)
 
 
 def _unfreeze(
