@@ -36,7 +36,6 @@ from quorate_office.election_toml import (
     write_attachments,
 )
 from quorate_office.election_toml.sizes import fit_statements
-from quorate_office.elections.documents import forget_draft
 from quorate_office.elections.refusals import EndPassedError
 from quorate_office.nominations.checks import require_nominees
 from quorate_office.nominations.declarations import Opening, keep_outcomes, plan_opening
@@ -58,6 +57,7 @@ from quorate_office.roll.shares.weighting import with_list_unit
 from quorate_office.roll.voter_counts import count_voters, count_weights, require_spelled_groups
 from quorate_office.sealed.election_files import save_election
 from quorate_office.sealed.setups import is_taken
+from quorate_office.votes.documents import forget_draft
 from quorate_office.votes.lookup import election_or_empty
 from quorate_proto.signing.electorate import ID_BYTES
 from quorate_proto.signing.encoding import digest, from_json, to_json

@@ -354,6 +354,12 @@ class CommandLine:
     def post_notice(self, election, text):
         self._run("election", "notice", election.name, text, "--yes")
 
+    def attach_document(self, name, file):
+        self._run("document", "attach", name, str(file))
+
+    def withdraw_document(self, name, file_name, _digest):
+        self._run("document", "withdraw", name, file_name, "--yes")
+
     def add_remark(self, election, text):
         self._run("election", "remark", election.name, text, "--yes")
 

@@ -439,6 +439,16 @@ class Desk(CommandLine):
     def post_notice(self, election, text):
         self._manage(election, "notice", notice=text)
 
+    def attach_document(self, name, file):
+        self._open("/documents", name=name)
+        upload = {"document": (file.name, file.read_bytes())}
+        is_whole = bool(self._forms("/documents/attach", name=name))
+        self._send("/documents/attach", {} if is_whole else {"place": name}, files=upload)
+
+    def withdraw_document(self, name, _file_name, digest):
+        self._open("/documents", name=name)
+        self._send("/documents/withdraw", sha256=digest)
+
     def add_remark(self, election, text):
         self._manage(election, "remark", remark=text)
 
@@ -548,11 +558,11 @@ class Desk(CommandLine):
         self._send("/meeting/proxy", given, if_asked={"guest": _tick(self._is_new_guest(holder))})
 
     def accept_request(self, meeting, member, holder):
-        self._open("/meeting/requests", name=meeting.name)
+        self._open("/meeting/proxies", name=meeting.name)
         number = self.world.entry(member)["number"]
-        request_ids = re.findall(rf'value="({number}-\d+)"', self._html)
+        request_ids = re.findall(rf'name="accept" value="({number}-\d+)"', self._html)
         holders = dict.fromkeys(request_ids, holder.number)
-        self._send("/meeting/requests", {"accept": request_ids} | holders)
+        self._send("/meeting/requests", button={"accept": request_ids} | holders)
 
     def show_link(self, meeting, guest):
         self._open("/meeting/door", name=meeting.name, q=guest.name)
