@@ -6,6 +6,7 @@ Rule 2. The remark follows from the new vote's name alone (see `votes.seat_names
         announcing adds it, and any officer can add it after an interruption.
 """
 
+import json
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import chain
@@ -18,7 +19,6 @@ from quorate_counting.people import listed_question, winners_of
 from quorate_counting.publishing.desk_facts import Declaration
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.questions import Question
-from quorate_counting.registry import PLURALITY
 from quorate_office.results.declared import find_declarations
 from quorate_office.results.fetching import find_publication
 from quorate_office.results.rounds import with_later_rounds
@@ -198,24 +198,12 @@ def _won_seats(client: Client, vote: Vote, publication: Publication) -> Iterator
 def _declared_seats(
     vote: Vote, published: Sequence[Publication], declarations: Sequence[Declaration]
 ) -> Iterator[Seat]:
-    """Yield the seats that were filled without a vote.
-
-    Their questions' rules are not kept. So the most votes win, under the election's own rules.
-    """
+    """Yield the seats that were filled without a vote."""
     asked = [question for part in published for question in part.definition.questions]
-    quorums = {question.quorum for question in asked}
     seats_before = 0 if vote.is_set else sum(map(_seats_of, asked))
     for index, declaration in enumerate(declarations, 1):
-        question = Question(
-            id=f"declared-{index}",
-            text=declaration.text,
-            choices=tuple(declaration.elected),
-            method=PLURALITY.name,
-            seats=declaration.seats,
-            quorum=asked[0].quorum if len(quorums) == 1 else None,
-            weighted=asked[0].weighted,
-            elects_people=True,
-        )
+        question = Question.from_json(json.loads(declaration.question))
+        question = replace(question, id=f"declared-{index}")  # the ballot may have its first id
         groups = tuple(sorted(declaration.groups)) or vote.groups
         for number, winner in enumerate(declaration.elected, seats_before + 1):
             others = [name for name in declaration.elected if name != winner]
