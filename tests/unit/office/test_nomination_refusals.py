@@ -49,7 +49,8 @@ def read_call(tmp_path):
         def read(now=EARLIER, editable=("/q1",)):
             directory = Mock(store=store)
             directory.similar.return_value = []
-            directory.get.return_value = None
+            directory.get.side_effect = {"ann": ANN, "ben": BEN}.get
+            directory.client.officer_name.return_value = "Otto"
             directory.client.cluster_clock.return_value = now
             ballot = Ballot(
                 election="board",
