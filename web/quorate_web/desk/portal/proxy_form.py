@@ -81,7 +81,7 @@ def form_items(
     gettext: Translate,
     wordings: FormerWordings = MappingProxyType({}),
 ) -> list[FormItem]:
-    """Return the votes that are yet to open, or still have an instruction."""
+    """Return the votes that are yet to open in the hall, or still have an instruction."""
     numbers = vote_numbers(meeting)
     items = list[FormItem]()
     for vote in meeting.votes:
