@@ -209,7 +209,7 @@ COLUMNS = (
 )
 """The table's columns. `share`, `language`, `server_links` and `news` follow where they apply.
 
-So does a meeting's `agenda`, and `item_3_code` and `item_3_link` if item 3 is open in advance.
+A meeting adds `agenda`, `documents`, and for item 3 in advance `item_3_code` and `item_3_link`.
 """
 _BOM = "\ufeff"  # by which spreadsheets know UTF-8
 
@@ -262,6 +262,7 @@ def write_table(  # noqa: PLR0913 - what rows differ in
             "server_links": " ".join(mailing.server_links(letter).values()),
             "news": news.get(letter.name, "") if news else "",
             "agenda": agenda_in(languages[letter.name] if languages else language),
+            "documents": mailing.documents_url,
             **_enclosed_cells(mailing, letter),
         }
         yield _csv_row(escape_formulas([cells[column] for column in columns]))
@@ -270,7 +271,8 @@ def write_table(  # noqa: PLR0913 - what rows differ in
 def _meeting_columns(mailing: Mailing) -> list[str]:
     if mailing.ballot is None or mailing.ballot.has_ended or not mailing.ballot.agenda:
         return []
-    return ["agenda", *_enclosed_cells(mailing, reader=None)]
+    documents = ["documents"] if mailing.documents_url else []
+    return ["agenda", *documents, *_enclosed_cells(mailing, reader=None)]
 
 
 def _enclosed_cells(mailing: Mailing, reader: Letter | None) -> dict[str, str]:

@@ -5,6 +5,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from quorate_client import Client
+from quorate_client.errors import local_error
 from quorate_office.letters.mailing import AdvanceBallot, LetterElection
 from quorate_office.letters.recipients import Only
 from quorate_office.mail.entries import address_book
@@ -45,6 +46,17 @@ def invited_with(folder: Path, name: str) -> str:
     """Return the meeting whose notice has an election's codes, or else the name itself."""
     with Store(folder, create=False) as store:
         return enclosing_meeting(store, name) or name
+
+
+def require_own_invitation(store: Store, name: str) -> None:
+    """Raise LocalError for an election whose members are invited by a meeting's notice."""
+    if meeting := enclosing_meeting(store, name):
+        raise local_error(
+            f"this election's link goes out with the notice of the meeting {meeting}; send that "
+            "again to a member who lacks it; see `quorate mail resend`",
+            code="mail-with-notice",
+            meeting=meeting,
+        )
 
 
 def log_enclosures(store: Store, meeting: str, ids: EnclosedIds) -> None:

@@ -20,6 +20,7 @@ from quorate_client import (
     Meeting,
     MeetingState,
     NotFound,
+    Unsupported,
     validation,
 )
 from quorate_client.errors import local_error
@@ -155,7 +156,8 @@ def change_meeting(
     """Store the terms and drafts that differ from `known`, which is None for a new meeting.
 
     Returns the cluster's warnings, by the name of the meeting or vote that changed.
-    Raises MeetingRefused, InvalidRequest and LocalError, after which the meeting is as it was.
+    Raises MeetingRefused, InvalidRequest, LocalError and Unsupported, and leaves the meeting as it
+    was.
     """
     old_digests = {vote.name: vote.draft.digest for vote in known.agenda} if known else {}
     changed = {
@@ -186,7 +188,7 @@ def change_meeting(
             require(result)
             stored[vote] = draft
             warnings[vote] = tuple(result.warnings)
-    except (MeetingRefused, InvalidRequest, LocalError):
+    except (MeetingRefused, InvalidRequest, LocalError, Unsupported):
         _undo(client, name, known, terms, stored)
         raise
     if known is not None:  # also if nothing has changed, so that a repeat finishes a postponement

@@ -28,6 +28,7 @@ from quorate_cli.output.roll import part_note
 from quorate_client import ActionOutcome, NotFound
 from quorate_counting.definition import LASTING_CODES
 from quorate_office.elections import corrections
+from quorate_office.mail.enclosing import invited_with
 from quorate_office.roll import members
 from quorate_office.roll.credentials import CODES_FILE, CodeList
 from quorate_office.roll.directory import Directory
@@ -124,13 +125,17 @@ def _find_member(electorate: Electorate, name: str) -> str:
 def _how_to_invite(settings: Settings, codes: CodeList, election: str, login: str) -> str:
     """Return a sentence with the command that gets a member their code, by mail or on paper."""
     letter = codes.get(login)
+    meeting = invited_with(codes.path.parent, election)
     if letter is not None and letter.email:
         flags = list(settings.flags())
         if str(codes.path) != CODES_FILE:
             flags += ["--codes", str(codes.path)]
-        command = command_line("quorate", "mail", "invite", *with_names(flags, election))
+        words = ["invite", *with_names(flags, election)]
+        if meeting != election:  # its own invitation would go to everybody once more
+            words = ["resend", *with_names(flags, meeting, login)]
+        command = command_line("quorate", "mail", *words)
         return f"To send the invitation: {command}"
-    options = [f"--election={election}", f"--only={login}", "--output", "late-letter"]
+    options = [f"--election={meeting}", f"--only={login}", "--output", "late-letter"]
     command = command_line("quorate", "letters", str(codes.path), *settings.flags(), *options)
     return f"They have no e-mail address. To print a letter: {command}"
 

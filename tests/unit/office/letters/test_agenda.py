@@ -7,12 +7,14 @@ import pytest
 
 from quorate_counting import count, pack
 from quorate_counting.publishing.publication import Publication
+from quorate_counting.rules import Majority, Threshold
 from quorate_office.letters.agenda import AgendaItem
-from quorate_office.letters.mailing import LetterElection, Mailing
-from quorate_office.letters.render import write_pages
+from quorate_office.letters.mailing import AdvanceBallot, LetterElection, Mailing
+from quorate_office.letters.proxy_form import proxy_form
+from quorate_office.letters.render import write_pages, write_table
 from quorate_office.mail.compose import Composer, Words
 from quorate_office.mail.queue import Kind
-from quorate_office.meetings.votes import draft_of, motion
+from quorate_office.meetings.votes import candidates, draft_of, motion
 from quorate_office.roll.codes_file import Letter
 from quorate_record.meetings import MeetingTerms, guest_name
 
@@ -59,3 +61,45 @@ def test_a_letter_lists_the_motions_that_fit_its_sheet(items, listed):
     page = "".join(write_pages(mailing(*[AgendaItem(FENCE)] * items), [ADA]))
     assert page.count("fence?") == listed
     assert ("Your link shows the whole agenda." in page) == (listed < items)
+
+
+BYLAWS = AgendaItem(draft_of(motion("Change the bylaws?", Majority(Threshold(2, 3)))), number="1")
+BOARD = AgendaItem(
+    draft_of(
+        candidates("Elect two directors", ["Gus Gale", "Hal Hart", "Ivy Ince"], 2), secret=True
+    ),
+    number="2",
+)
+
+
+def test_every_form_of_the_notice_names_the_candidates_and_the_majority():
+    notice = mailing(BYLAWS, BOARD)
+    with_proxies = replace(notice.ballot, meeting=replace(TERMS, max_proxies=1))
+    sent = mail(BYLAWS, BOARD)
+    forms = {
+        "text": sent.text,
+        "html": sent.html,
+        "letter": "".join(write_pages(notice, [ADA])),
+        "table": "".join(write_table(notice, [ADA])),
+        "proxy form": proxy_form(notice.about(with_proxies), "en"),
+    }
+    for name, text in forms.items():
+        assert "Candidates: Gus Gale, Hal Hart, Ivy Ince" in text, name
+        assert "the motion needs at least two thirds" in text, name
+
+
+def test_candidates_that_do_not_fit_the_letter_get_a_sheet_of_their_own():
+    page = "".join(write_pages(mailing(*[AgendaItem(FENCE)] * 9, BOARD), [ADA]))
+    letter, annex = page.split('<section class="sheet">')
+    assert "The next sheet has the whole agenda." in letter
+    assert "Gus Gale" in annex
+    assert "1TCH" not in annex  # it may go into another envelope
+
+
+def test_only_a_preview_shows_the_link_of_an_election_that_is_not_open():
+    election = LetterElection.of_plain("agm-2", BOARD.draft.definition(TERMS, 0))
+    notice = mailing(BOARD)
+    ballot = replace(notice.ballot, advance=[AdvanceBallot(BOARD, election, is_open=False)])
+    composer = Composer(notice.about(ballot), Kind.INVITATION, Words(), "en")
+    assert "Vote now on item 2" in composer.compose(ADA, "", news_of="").text
+    assert "Vote now on item 2" not in composer.compose(ADA, "a@example.org").text

@@ -15,6 +15,7 @@ from quorate_office.elections import practice
 from quorate_office.jobs.mail import Run
 from quorate_office.jobs.mail_status import MailState, MailStatus, read_mail_status
 from quorate_office.mail import Delivery, Kind, Mail, Mailer, Plan, Request, Search, Words
+from quorate_office.mail.enclosing import invited_with
 from quorate_office.mail.link_requests import Usage, usage
 from quorate_office.mail.meeting_mail import kinds_for
 from quorate_office.mail.queue import Listing
@@ -245,7 +246,11 @@ async def _read_topic(ctx: DeskContext) -> Topic:
 async def mail(ctx: DeskContext) -> Response:
     """Show one election's mail, or without an election the state of all."""
     if ctx.query("election"):
-        return await _show(ctx, await _read_topic(ctx))
+        topic = await _read_topic(ctx)
+        inviting = await asyncio.to_thread(invited_with, ctx.desk.folder, topic.election.name)
+        if topic.kind == Kind.INVITATION and inviting != topic.election.name:
+            return redirect("/mail", election=inviting, kind="invitation")  # a meeting's notice
+        return await _show(ctx, topic)
     elections = await _list_elections(ctx)
     has_current = any(election.is_running for election in elections)
     page = OverviewPage(
