@@ -31,6 +31,7 @@ from quorate_office.letters.describing import describe_vote
 from quorate_office.letters.mailing import LetterElection
 from quorate_office.letters.recipients import AddressBook, Only
 from quorate_office.mail.annulment_mail import find_annulled, require_invited
+from quorate_office.mail.enclosing import require_own_invitation
 from quorate_office.mail.meeting_mail import MeetingMail, find_meeting_mail
 from quorate_office.mail.participation import Participation, marked_for_paper, meeting_participation
 from quorate_office.mail.queue import Kind
@@ -146,6 +147,8 @@ def find_subject(client: Client, name: str, kind: Kind, codes: CodeList | None =
         return _cancellation_subject(Directory(client, codes), name)
     vote = look_up(client, name, meetings=True)
     require_own_mail(vote, kind)
+    if kind == Kind.INVITATION and codes is not None:
+        require_own_invitation(codes.store, vote.name)
     require_announced(vote)
     if vote.meeting:
         if kind.has_code:
