@@ -3,6 +3,7 @@
 import re
 
 from lifecycle.crossing.pages import Browser
+from lifecycle.crossing.votes import CONFLICT
 from lifecycle.installation import RefusedError
 from lifecycle.model import ANNULMENT_REASON, LATECOMERS, MIN_BALLOTS
 from lifecycle.officers.command_line import TRUSTEES
@@ -88,7 +89,7 @@ class AtDesk(Secretary):
         if vote.meeting:
             self._plan_meeting(vote)
         elif vote.is_decision:
-            for director in vote.fixed:
+            for director in vote.readers:
                 self.appoint(self._login(director))
         else:
             self._write_election(vote)
@@ -129,7 +130,7 @@ class AtDesk(Secretary):
         if vote.meeting:
             return self.print_papers(vote)
         if vote not in self._drafts and vote.is_decision:
-            self.propose(vote.question, rule="voting", ends=_typed_time(vote.ends))
+            self._propose(vote)
             return self._text
         if vote in self._drafts:
             self._show(self._browser.get(self._drafts[vote]))
@@ -151,9 +152,16 @@ class AtDesk(Secretary):
             self._show(self._browser.get(self._drafts.pop(vote)))
             self._announce_draft(vote)
         elif vote.is_decision:
-            self.propose(vote.question, rule="voting", ends=_typed_time(vote.ends))
+            self._propose(vote)
             vote.name = self.confirm_decision()
             self._sent.add(vote)
+
+    def _propose(self, vote):
+        fields = {"rule": "voting", "ends": _typed_time(vote.ends)}
+        if vote.left_out:
+            fields["left_out"] = [self._login(director) for director in vote.left_out]
+            fields["reason"] = CONFLICT
+        self.propose(vote.question, **fields)
 
     def _announce_draft(self, vote):
         if vote.kind == "trustees":

@@ -4,6 +4,7 @@ import json
 import re
 
 from lifecycle.crossing.at_desk import AtDesk
+from lifecycle.crossing.votes import CONFLICT
 from lifecycle.installation import quorate
 from lifecycle.model import ANNULMENT_REASON, LATECOMERS, MIN_BALLOTS, MOTION
 from lifecycle.officers.command_line import TRUSTEES, CommandLine, toml
@@ -84,9 +85,20 @@ class AtTerminal(CommandLine):
         if vote.meeting:
             file.write_text(_meeting_file(vote))
             self._run("meeting", "create", file)
+        elif vote.left_out:
+            self._decide(vote)
         else:
             file.write_text(_election_file(vote))
             self._drafts[vote] = file
+
+    def _decide(self, vote):
+        """Open a decision, which has no draft. Only the desk names its committee."""
+        self._desk.draft(vote)
+        options = ["--committee=Board", "--rule=voting", f"--end={vote.ends.isoformat()}"]
+        options += [f"--leave-out={director.number}" for director in vote.left_out]
+        self._run("election", "decide", vote.question, *options, f"--reason={CONFLICT}", "--yes")
+        [decision] = self.world.installation.client.list_elections()
+        vote.name = decision.name
 
     def preview(self, vote):
         if vote.meeting:

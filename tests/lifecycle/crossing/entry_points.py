@@ -7,7 +7,7 @@ vote, give it a verb. Otherwise list it with the reason why it has none.
 BY_VOTE_KIND = {
     "DRAFT": "ordinary secret trustees ordinary-set secret-set",
     "ELECTION": "ordinary secret trustees run-off secret-run-off district-run-off",
-    "DECISION": "decision",
+    "DECISION": "decision conflict",
     "SET": "ordinary-set secret-set",
     "PART": "ordinary-set secret-set district-run-off",
     "MEETING": "meeting secret-meeting",
@@ -32,7 +32,7 @@ BY_VERB = {
     "invite": """
         /draft/announce /districts/announce /secret/backup /secret/announce /decision/open
         /sealed/go-on /sealed/paper /sealed/take /meeting/secret /mail /mail/write
-        election:announce election:freeze election:collect meeting:key mail:invite
+        election:announce election:decide election:freeze election:collect meeting:key mail:invite
     """,
     "admit": "/election/member /election/admit election:admit",
     "replace-code": "/election/replace /meeting/codes election:replace-code",

@@ -26,6 +26,7 @@ KINDS = {
     "ordinary-set": partial(_drafted, votes.election_set, kind="plain", weighted=True),
     "secret-set": partial(_drafted, votes.election_set, kind="secret", weighted=False),
     "decision": partial(_drafted, votes.decision),
+    "conflict": partial(_drafted, votes.decision_with_conflict),
     "meeting": partial(_drafted, votes.meetings_vote, kind="plain", weighted=True),
     "secret-meeting": partial(_drafted, votes.meetings_vote, kind="secret", weighted=False),
     "run-off": partial(_runoff_of, votes.election, kind="plain", weighted=True),

@@ -10,6 +10,7 @@ from support.services.mail_server import text_of
 
 _SUBJECTS = {
     "invitation": ("Please vote: ", "Invitation: "),
+    "left-out": ("You are left out of a decision: ",),
     "reminder": ("Reminder: ",),
     "extension": ("More time to vote: ",),
     "results": ("Result: ", "Results: "),

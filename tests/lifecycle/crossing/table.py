@@ -9,33 +9,33 @@ from typing import NamedTuple
 
 WORKS = "+"
 _TABLE = """
-verb          ordinary   secret  trustees  ordinary-set  secret-set  decision   meeting    secret-meeting  run-off    secret-run-off  district-run-off
-preview       +          +       +         +             +           +          +          +               +          +               +
-invite        +          +       +         +             +           +          +          +               +          +               +
-admit         +          +       +         +             +           +          +          +               +          +               +
-replace-code  +          +       +         +             +           +          +          +               +          +               +
-letter        +          +       +         +             +           +          +          +               +          +               +
-remind        +          +       +         +             +           +          +          +               +          +               +
-extend        +          +       +         +             +           +          +          +               +          +               +
-paper         +          +       +         +             +           no-paper   +          +               +          +               +
-close         +          +       +         +             +           +          +          +               +          +               +
-count         +          +       +         +             +           +          +          +               +          +               +
-result        +          +       +         +             +           +          +          +               +          +               +
-csv           +          +       +         +             +           +          +          +               +          +               +
-html          +          +       +         +             +           +          +          +               +          +               +
-json          +          +       +         +             +           +          +          +               +          +               +
-voters        +          +       +         +             +           +          +          +               +          +               +
-record        no-record  +       +         no-record     +           no-record  no-record  +               no-record  +               no-record
-certificate   +          +       +         +             +           +          +          +               +          +               +
-audit         no-record  +       +         no-record     +           no-record  no-record  +               no-record  +               no-record
-run-off       +          +       +         +             +           motion     +          +               +          +               +
-fill-seat     +          +       +         +             +           no-seat    +          +               +          +               +
-remark        +          +       +         +             +           +          +          +               +          +               +
-copy          +          +       +         +             +           +          +          +               +          +               +
-annul         +          +       +         +             +           +          +          +               +          +               +
-erase         +          +       +         +             +           +          +          +               +          +               +
-delete        +          +       +         +             +           +          +          +               +          +               +
-log           +          +       +         +             +           +          +          +               +          +               +
+verb          ordinary   secret  trustees  ordinary-set  secret-set  decision   conflict   meeting    secret-meeting  run-off    secret-run-off  district-run-off
+preview       +          +       +         +             +           +          +          +          +               +          +               +
+invite        +          +       +         +             +           +          +          +          +               +          +               +
+admit         +          +       +         +             +           +          left-out   +          +               +          +               +
+replace-code  +          +       +         +             +           +          +          +          +               +          +               +
+letter        +          +       +         +             +           +          +          +          +               +          +               +
+remind        +          +       +         +             +           +          +          +          +               +          +               +
+extend        +          +       +         +             +           +          +          +          +               +          +               +
+paper         +          +       +         +             +           no-paper   no-paper   +          +               +          +               +
+close         +          +       +         +             +           +          +          +          +               +          +               +
+count         +          +       +         +             +           +          +          +          +               +          +               +
+result        +          +       +         +             +           +          +          +          +               +          +               +
+csv           +          +       +         +             +           +          +          +          +               +          +               +
+html          +          +       +         +             +           +          +          +          +               +          +               +
+json          +          +       +         +             +           +          +          +          +               +          +               +
+voters        +          +       +         +             +           +          +          +          +               +          +               +
+record        no-record  +       +         no-record     +           no-record  no-record  no-record  +               no-record  +               no-record
+certificate   +          +       +         +             +           +          +          +          +               +          +               +
+audit         no-record  +       +         no-record     +           no-record  no-record  no-record  +               no-record  +               no-record
+run-off       +          +       +         +             +           motion     motion     +          +               +          +               +
+fill-seat     +          +       +         +             +           no-seat    no-seat    +          +               +          +               +
+remark        +          +       +         +             +           +          +          +          +               +          +               +
+copy          +          +       +         +             +           +          +          +          +               +          +               +
+annul         +          +       +         +             +           +          +          +          +               +          +               +
+erase         +          +       +         +             +           +          +          +          +               +          +               +
+delete        +          +       +         +             +           +          +          +          +               +          +               +
+log           +          +       +         +             +           +          +          +          +               +          +               +
 """
 
 
@@ -58,6 +58,10 @@ REFUSALS = {
     "no-seat": Refusal(
         "guides/offices.md",
         "Motions, party lists and choices such as a venue have no seat to fill again.",
+    ),
+    "left-out": Refusal(
+        "guides/board-decisions.md",
+        "Once it is open, nobody else can be left out, and nobody can be added.",
     ),
     "motion": Refusal(
         "guides/motions-and-quorum.md",

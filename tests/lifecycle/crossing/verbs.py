@@ -178,9 +178,10 @@ def certificate(year, vote):
     if not vote.meeting:  # its corrections were made before the vote opened
         for correction in ("members? (?:was|were) added", "codes? (?:was|were) replaced"):
             numbers = re.findall(rf"(\d+) {correction}", text)
-            assert set(numbers) == {"1"}, f"the certificate has {numbers} {correction}: {text}"
+            expected = set() if vote.left_out and "added" in correction else {"1"}
+            assert set(numbers) == expected, f"the certificate has {numbers} {correction}: {text}"
     if vote.is_roll_call:
-        for member in vote.ballots.keys() - year.erased:
+        for member in {*vote.ballots, *vote.left_out} - set(year.erased):
             assert (member.name in text) != vote.is_deleted, f"{member} in the roll call: {text}"
 
 

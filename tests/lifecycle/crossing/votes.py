@@ -36,6 +36,7 @@ MISDIRECTED = CLEO
 ON_PAPER = DINA
 CROWD = tuple(_member(f"Voter{number} Vale", number, NORTH, 21) for number in range(200, 220))
 """With these further members, a vote has enough ballots to export them."""
+CONFLICT = "They own the boatyard."
 READER = ADA
 """She follows the result on the voting site, in German."""
 
@@ -62,6 +63,7 @@ class Vote(Election):
         voters: by member, the browser with the code of their last invitation.
         fingerprint: that of the invitations.
         copied: its copy for next year.
+        left_out: the directors with a conflict, who are not among its voters.
         has_erased_voter: whether one of its voters has been erased since.
     """
 
@@ -72,6 +74,7 @@ class Vote(Election):
     voters: dict = field(default_factory=dict)
     fingerprint: str = ""
     copied: "Vote | None" = None
+    left_out: tuple = ()
     has_erased_voter: bool = False
 
     @property
@@ -83,6 +86,11 @@ class Vote(Election):
     def occasion(self):
         """What members are invited to."""
         return self.meeting or self
+
+    @property
+    def readers(self):
+        """Those who get its result."""
+        return [*self.fixed, *self.left_out]
 
     @property
     def milestone(self):
@@ -124,7 +132,7 @@ class Vote(Election):
     def copy(self, name, ends, members):
         """Return the same vote under another name, for today's members and without ballots."""
         if self.is_named:
-            entitled = {member: (member, member.weight) for member in self.fixed}
+            entitled = {member: (member, member.weight) for member in self.readers}
         else:
             entitled = personal_ballots(members, self.groups)
         parts = [
@@ -143,6 +151,7 @@ class Vote(Election):
             remarks=[],
             voters={},
             fingerprint="",
+            left_out=(),
         )
 
     def next_round(self, name, ends, members, *, is_tied=False):
@@ -209,6 +218,11 @@ def decision(now, members):
         closes_when_all_voted=True,
         paper_days=0,
     )
+
+
+def decision_with_conflict(now, members):
+    """Return a decision of five directors, from which two more are left out."""
+    return replace(decision(now, members), left_out=(FINN, GRETA))
 
 
 def meetings_vote(now, members, kind, *, weighted):

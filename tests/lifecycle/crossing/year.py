@@ -124,6 +124,8 @@ class Year:
             self.move_on(vote, "open")
         self.officer.invite(vote)
         self.read_invitations(vote, vote.fixed)
+        if vote.left_out:
+            self.mailbox.read("left-out", vote.left_out)
 
     def read_invitations(self, vote, members):
         for member, mail in self.mailbox.read("invitation", members).items():
@@ -249,7 +251,7 @@ class Year:
     def tell_result(self, vote):
         """Mail the result, and return the mails by member."""
         self.officer.mail(vote.occasion, "results")
-        return self.mailbox.read("results", vote.fixed)
+        return self.mailbox.read("results", vote.readers)
 
     def audit(self, record, fingerprint):
         """Audit a record in its own folder, and return the report."""
