@@ -125,6 +125,7 @@ WITHOUT_VERB = {
         election:extend-opening record:witness
     """,
     "Only a meeting has them": """
+        mail:minutes
         /meeting/add /meeting/allow-paper /meeting/check /meeting/code
         /meeting/door /meeting/find /meeting/frame /meeting/hands /meeting/instructions
         /meeting/members /meeting/notes /meeting/proxies /meeting/proxy /meeting/proxy-form
