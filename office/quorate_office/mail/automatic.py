@@ -1,17 +1,24 @@
 """The mail of a board's decision, which a desk sends by itself: invitation, reminder and result.
 
-Rule 1. The short form stores all three before it announces, so an interruption loses none. Any
-        other decision is invited by an officer, and gets the rest with that batch. The reminder is
-        an ordinary scheduled one. The other two are rows that wait for their moment.
+The invitation and the result each wait as a row in the store. When one is due, a desk deletes its
+row and notes a *run*, which is a request to send that mailing. The reminder is an ordinary
+scheduled one.
+
+Rule 1. The form "New decision" stores all three mails before it announces the decision, so an
+        interruption loses none. If a decision is opened in another way, an officer sends its
+        invitation, and the reminder and the result are stored then.
 Rule 2. One transaction deletes a row and notes its run, so only one desk begins that mail.
-Rule 3. The rows name the definition's hash. Another election of the same name gets no mail.
-Rule 4. A restored store cannot know what has gone out since its backup. So it drops the mail that
-        is due when a desk first looks at it, and keeps the rest. A shared store goes back with
-        its cluster, and has no mark from a backup. There the time of the restore decides.
-Rule 5. The reminder's time follows from the result's row. So a later deadline can move it while it
-        waits, and leaves the reminders that an officer has scheduled.
-Rule 6. Nobody watches a decision's mail, so it is tried again while the server cannot be reached.
-        A refusal waits for an officer, since repeating a wrong password may lock the account.
+Rule 3. Each row has the hash of the decision's definition. So a later election of the same name
+        gets no mail.
+Rule 4. After a restore, the store cannot know which mail has gone out since its backup. So the mail
+        that is already due when a desk first sees the restored store is dropped, and the rest is
+        kept. A shared store is restored with its cluster and cannot tell that by itself, so it
+        drops the mail that was due at the time of the cluster's restore.
+Rule 5. The reminder's time is computed from the period in the result's row. So when the deadline
+        moves, this reminder is recognised and moved, and those that an officer has scheduled stay.
+Rule 6. No officer watches this mail, so it is tried again while the mail server cannot be reached.
+        If the server refuses the account, it waits for an officer, since repeating a wrong password
+        may lock the account.
 """
 
 import time

@@ -1,11 +1,13 @@
 """Queues single mails, such as the one about a paper mark, and reports what has become of them.
 
-A feature only says who must hear what: it calls `post`. `dispatch` writes and sends the mail. The
-single mails of one election and kind are a batch, with one delivery for each recipient.
+A feature only decides who gets which mail: it calls `post`. `dispatch` writes and sends the mail.
+The single mails of one election and kind are a batch, with one delivery for each recipient.
+A mail's *key* is a text that stands for the news that it brings.
 
 Rule 1. A mail has a key, which its delivery keeps as `code_hash`. Posting the same key again does
         nothing, so a feature may repeat itself after a crash, and so may another desk.
-Rule 2. Another key replaces the recipient's delivery. So the newest mail must say all that holds.
+Rule 2. Another key replaces the recipient's delivery, even one that was not sent yet. So each mail
+        must give the whole present state, and not only the latest change.
 Rule 3. A key has no code, link or person's name. The text is written when the mail is sent.
 Rule 4. A mail that has finally failed stays listed until `send_again`, or until rule 2 applies.
 """
