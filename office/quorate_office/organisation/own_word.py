@@ -11,6 +11,7 @@ _UNIT = re.compile(r"\(.*|\[.*|(?:\bin\s+)?[%‰].*|[\s/]+[0-9].*")
 """The end of a heading such as "Shares (of 1,000)" or "Shares in %"."""
 _PLAIN_WORD = Headings("<marks.votes>|<ballot_headings.weight>")
 """Words such as "votes" and "weight". A heading with one of them names no kind of share."""
+_LONGEST_ABBREVIATION = 4
 _NO_HEADING = re.compile("column [0-9]+")
 
 
@@ -27,6 +28,6 @@ def word_in(heading: str, language: str) -> str:
     is_plain = any(part in _PLAIN_WORD for part in word.split())
     if is_plain or _NO_HEADING.fullmatch(heading) or not is_word(word):
         return ""
-    has_inner_capital = any(letter.isupper() for letter in word[1:]) and not word.istitle()
-    keeps_case = language == "de" or has_inner_capital  # German nouns, and abbreviations
-    return word if keeps_case else word.lower()
+    is_abbreviation = word.isupper() and len(word) <= _LONGEST_ABBREVIATION
+    capitalises_nouns = language == "de"
+    return word if is_abbreviation or capitalises_nouns else word.lower()

@@ -27,6 +27,7 @@ WITH_WORD = translations("en", Conventions(shares_word="units"))
         ("unit_entitlement in %", "en", "unit entitlement"),
         ("Tantièmes/10000", "fr", "tantièmes"),
         ("Miteigentumsanteile", "de", "Miteigentumsanteile"),
+        ("SHARES", "en", "shares"),
         ("MEA", "en", "MEA"),
         ("Weight", "en", ""),
         ("Number of votes", "en", ""),

@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from quorate_cli.main import main
 from quorate_cli.options import prompts
 from quorate_client.tokens import VoterKey
 from quorate_office.roll.credentials import CodeList
@@ -61,6 +62,15 @@ def test_import_puts_voters_on_the_roll_and_their_codes_in_the_code_list(
         hashed = hash_name(name, letter.number, bytes.fromhex(letter.salt))
         assert to_base64(hashed).encode() in log
     assert stat.S_IMODE(Path("letters.csv").stat().st_mode) == 0o600
+
+
+def test_preview_has_the_total_and_the_command_for_the_lists_own_word(terminal: Terminal) -> None:
+    put("Name,Shares\nAda,315\nBob,1000\n")
+    preview = imported(terminal, "--dry-run")
+    assert "total of 'Shares': 1,315 in the file" in preview
+    assert "quorate organisation set --shares-word=shares" in preview
+    assert main(["organisation", "set", "--shares-word=shares"]) == 0
+    assert "--shares-word" not in imported(terminal, "--dry-run")
 
 
 @pytest.mark.long
