@@ -102,10 +102,6 @@ REPLACED_TEXTS = {
         ("Voters with weight {weight}: {holders}."),
     ],
     _(
-        "If few who vote hold the same amount in {shares} as you, the result can reveal how "
-        "you voted."
-    ): [("If few others of your weight vote, the result can reveal how you voted.")],
-    _(
         "Votes count by {shares}. The totals can give your vote away, and whoever recounts may "
         "see it."
     ): [
