@@ -345,7 +345,7 @@ def _outline(meeting: Meeting) -> object:
     agenda = [(item.name, item.state, item.draft, item.awaits_paper) for item in meeting.agenda]
     current = (meeting.current.name, meeting.current.opened_us) if meeting.current else None
     in_debate = meeting.shown.name if meeting.shown else None
-    return meeting.terms, meeting.state, agenda, current, in_debate
+    return meeting.terms, meeting.state, agenda, current, in_debate, meeting.documents
 
 
 def _appearance(scene: Scene) -> object:
