@@ -211,8 +211,9 @@ def test_the_desk_asks_for_a_rule_and_every_page_states_it(chair, desk):
     desk.press("Close the vote")
     desk.press("Close the vote anyway")
     eventually(lambda: "2 yes, 4 no" in desk.open("/meeting?name=hall"), "the result")
-    for page in ("projector", "minutes"):
-        assert "By weight" in desk.open(f"/meeting/{page}?name=hall")
+    assert "Votes by weight: Yes 2" in desk.open("/meeting/minutes?name=hall")
+    for page in ("projector?name=hall", "minutes?name=hall&document=for-auditors"):
+        assert "By weight" in desk.open(f"/meeting/{page}")
 
 
 def test_a_chair_who_withholds_rare_weights_is_warned_before_closing(chair, desk):

@@ -89,16 +89,14 @@ def _links(ctx: DeskContext, meeting: Meeting, document: Document) -> list[tuple
     gettext = ctx.gettext
     query = urlencode({"name": meeting.name})
     chosen = f"&language={ctx.document_language}" if ctx.chosen_language else ""
-    minutes_url = f"/meeting/minutes?{query}{chosen}"
+
+    def url_of(other: Document, options: str = "") -> str:
+        return f"/meeting/minutes?{query}&document={other}{options}{chosen}"
+
+    save = (gettext("Save as a file"), url_of(document, "&download=yes"))
     if document is not Document.MINUTES:
-        return [
-            (gettext("Show the minutes"), minutes_url),
-            (gettext("Save as a file"), f"{minutes_url}&document={document}&download=yes"),
-        ]
-    links = [
-        (gettext("Save as a file"), f"{minutes_url}&download=yes"),
-        (gettext("Sheet for auditors"), f"{minutes_url}&document={Document.FOR_AUDITORS}"),
-    ]
+        return [(gettext("Show the minutes"), url_of(Document.MINUTES)), save]
+    links = [save, (gettext("Sheet for auditors"), url_of(Document.FOR_AUDITORS))]
     if meeting.is_attendance_deleted:
         return links
     return [(gettext("Enter the officers' names and notes"), f"/meeting/notes?{query}"), *links]
