@@ -470,8 +470,11 @@ def test_steps_about_a_holder_name_her_proxies(owners, capsys):
 
     owners.chair()
     desk.press("Allow paper from the next vote on")
+    owners.run("proxy Flo --to 'Gus Lawyer' --guest")
+    owners.run("check-in 'Gus Lawyer'")
     owners.run("add Roof?")
     owners.run("open")
+    assert "Represented by Gus Lawyer" in desk.open(f"/paper?name={owners.name}-1&q=lawyer")
     assert "Holds a proxy of: Eve" in desk.open(f"/paper?name={owners.name}-1&q=Ada")
     answer = desk.press("Mark for paper: Ada")
     assert "Marked: hand out one paper for their own vote Ada" in answer

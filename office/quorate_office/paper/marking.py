@@ -48,7 +48,9 @@ from quorate_office.store.locks import retrying
 from quorate_office.votes.steps import about_part
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_proto.signing.confusables import name_key
+from quorate_proto.signing.electorate import GUEST
 from quorate_proto.signing.encoding import tag, u64
+from quorate_proto.signing.folding import fold
 from quorate_proto.v1.office_pb2 import PaperMark
 from quorate_proto.v1.roll_pb2 import Voter
 from quorate_record.anonymity import Ballot, anonymity_sets, exposed_papers, papers_warning
@@ -169,7 +171,7 @@ def search(poll: Poll, text: str) -> list[Person]:
 
     digits = text.replace("-", "").replace(" ", "")  # the number on a slip
     number = _NUMBER.search(digits) if digits.isdecimal() else None
-    entries = _entries(poll, [int(number[0])]) if number else []
+    entries = _entries(poll, [int(number[0])] if number else _represented_by_guests(poll, text))
     matches = {entry.name: entry for entry in entries}
     for names in in_pages(logins):
         if len(matches) > MAX_FOUND:
@@ -177,6 +179,17 @@ def search(poll: Poll, text: str) -> list[Person]:
         for entry in _named_entries(poll, names):
             matches[entry.name] = entry
     return _people(poll, matches.values())
+
+
+def _represented_by_guests(poll: Poll, text: str) -> list[int]:
+    """Return the members whose proxy a guest with such a name holds. A guest has no ballot."""
+    holder_of = proxy_holders(poll)
+    guests = {
+        holder.number
+        for holder in _entries(poll, holder_of.values())
+        if holder.group == GUEST and fold(text) in fold(holder.display_name)
+    }
+    return [member for member, holder in holder_of.items() if holder in guests]
 
 
 def find(poll: Poll, text: str) -> Person:
