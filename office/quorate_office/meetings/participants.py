@@ -20,7 +20,15 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from quorate_client import AttendanceEvent, AuditLog, Client, Meeting, NotFound, PermissionDenied
+from quorate_client import (
+    AttendanceEvent,
+    AuditLog,
+    Client,
+    LocalError,
+    Meeting,
+    NotFound,
+    PermissionDenied,
+)
 from quorate_counting.rules import Headcount, Presence
 from quorate_office.meetings.attendance import attendees, by_name, unnamed_member
 from quorate_office.roll.credentials import CodeList
@@ -126,7 +134,8 @@ def fixed_participants(
             names = names_of(client, codes, numbers_in(meeting, events))
             presence, weights = _totals_at_end(client, meeting, events)
             stored = _store_ended(store, cluster, meeting, names, presence, weights)
-        _note_namesakes(store, stored.key)
+        with suppress(LocalError):  # minutes of an earlier release also open during a held upgrade
+            _note_namesakes(store, stored.key)
         _follow_erasures(client, store, stored.key)
         rows = store.query(
             "SELECT number, login, display_name, member_number FROM meeting_names "
