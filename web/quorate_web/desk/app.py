@@ -14,6 +14,7 @@ from quorate_web.desk.help import help_page
 from quorate_web.desk.hosting import routes as hosting
 from quorate_web.desk.mail import routes as mail
 from quorate_web.desk.meetings import routes as meetings
+from quorate_web.desk.meetings.advance import open_with_notice
 from quorate_web.desk.members import routes as members
 from quorate_web.desk.nominations import routes as nominations
 from quorate_web.desk.paper import routes as paper
@@ -88,4 +89,5 @@ def make_desk(
     )
     app.state.site = desk
     app.state.key = key
+    app.state.open_with_notice = open_with_notice  # for the mail's views, which meetings import
     return app
