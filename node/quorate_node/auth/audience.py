@@ -25,7 +25,9 @@ from quorate_record.formats.charter import Charter
 from quorate_record.formats.definition import HASH_BYTES
 from quorate_replication import Elections, Outcome
 from quorate_replication.state.ballot_box.sealed import SealedBox
+from quorate_replication.state.commands.documents import documents_of
 from quorate_replication.state.commands.election_sets import announced_parts
+from quorate_replication.state.documents import Document
 from quorate_replication.state.election import Election, holds
 from quorate_replication.state.election_sets import ElectionSet
 from quorate_replication.state.meetings.meeting import Meeting
@@ -73,6 +75,24 @@ def not_found(description: str) -> Refusal:
         f"there is no {description}, or it is for members only; reading those needs your code or "
         "a link",
     )
+
+
+def find_documents(state: Elections, name: str, reader: Reader) -> list[Document] | None:
+    """Return the documents that are listed with a name, or None if it is unknown or hidden.
+
+    Those of a name that is not announced yet are for officers only.
+    """
+    if reader.sees_all:
+        return documents_of(state, name)
+    election_set = state.sets.get(name)
+    if election_set is None:
+        is_readable = state.has_name(name) and reader.may_read(state, name)
+        return documents_of(state, name) if is_readable else None
+
+    # A set has no audience of its own.
+    parts = [part.name for part in announced_parts(state, election_set)]
+    readable = [part for part in parts if reader.may_read(state, part)]
+    return state.documents.of(name, *readable) if readable else None
 
 
 def is_hidden_from(state: Elections, name: str, bearer: Bearer) -> bool:

@@ -150,6 +150,9 @@ class OfficeStandIn:
             raise NotFound(hashed)
         return self.attachments[hashed]
 
+    async def list_documents(self, _name: str) -> list[object]:
+        return []
+
     async def drop_draft(self, name: str, *, replaces: bytes, act_id: bytes) -> ActionResult:
         if not self._is_there(name, replaces, act_id):
             return ActionResult(ActionOutcome.DRAFT_CHANGED)

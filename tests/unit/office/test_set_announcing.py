@@ -68,6 +68,7 @@ def client(voters):  # noqa: ARG001 - it stands in for the member list
     client = Mock()
     client.cluster_clock.return_value = datetime(2030, 1, 1, tzinfo=UTC)
     client.get_draft.side_effect = NotFound("no such draft")
+    client.list_documents.return_value = []
     return hold(client)
 
 

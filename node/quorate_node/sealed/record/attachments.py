@@ -32,8 +32,7 @@ from quorate_common.files.reading import MIB
 from quorate_counting.definition import MEMBERS
 from quorate_counting.display import quoted
 from quorate_counting.questions import Question, attachments_of
-from quorate_node.application.documents import find_documents
-from quorate_node.auth.audience import Reader
+from quorate_node.auth.audience import Reader, find_documents
 from quorate_node.errors import invalid, invalid_field
 from quorate_node.sealed.record.blob_sync import BlobSync
 from quorate_node.sealed.record.blobs import Blob, BlobStore, StoreError
