@@ -17,6 +17,7 @@ from quorate_web.desk.hosted.access import Access
 from quorate_web.desk.hosted.gate import PUBLIC_ROUTES, SessionMiddleware
 from quorate_web.desk.hosted.passkeys import RelyingParty
 from quorate_web.desk.hosted.sessions import Sessions
+from quorate_web.desk.meetings.advance import open_with_notice
 from quorate_web.desk.refresh import RefreshMiddleware
 from quorate_web.desk.request import http_error
 from quorate_web.desk.state import DeskSite
@@ -70,6 +71,7 @@ def make_hosted_desk(
     )
     app.state.site = desk
     app.state.access = access
+    app.state.open_with_notice = open_with_notice
     # The views that hand out keys are shared with the local desk, so they find these here.
     app.state.confirm_key_download = officers.confirm_key_download
     app.state.confirm_handover = officers.confirm_handover

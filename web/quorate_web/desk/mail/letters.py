@@ -36,7 +36,7 @@ from quorate_office.votes.vote import Vote
 from quorate_web.desk.account_log import record
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.mail.mail_state import site_for, subject_of, uses_lasting_codes
-from quorate_web.desk.meetings.advance import open_with_notice
+from quorate_web.desk.mail.notice import open_with_notice
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.desk.state import DeskSite, keep_recent

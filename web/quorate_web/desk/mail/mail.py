@@ -36,8 +36,8 @@ from quorate_web.desk.mail.mail_state import (
     subject_of,
     uses_lasting_codes,
 )
+from quorate_web.desk.mail.notice import open_with_notice
 from quorate_web.desk.mail.portal_state import PortalLack, portal_for, portal_lack
-from quorate_web.desk.meetings.advance import open_with_notice
 from quorate_web.desk.paging import TablePage, fetch_page
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
