@@ -9,6 +9,7 @@ from starlette.responses import Response
 from quorate_client import Client, LocalError, Meeting, MeetingState, MeetingVote, VoteState
 from quorate_office.elections.corrections import NewCode
 from quorate_office.meetings import codes as meeting_codes
+from quorate_office.meetings.door import describe_proxies
 from quorate_office.meetings.members import MeetingMembers, is_guest
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.meetings.votes import opened_vote
@@ -37,6 +38,7 @@ from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.form import Form
 from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.i18n.errors import error_text
 
 PATH = "/meeting/codes"
 _DISPUTABLE = {VoteState.OPEN, VoteState.CLOSED, VoteState.PUBLISHED}
@@ -135,6 +137,11 @@ async def _deliver_new_code(
         lazy("The old code no longer works."),
         *about_others,
     ]
+    proxies = await ctx.desk.members(
+        lambda directory: describe_proxies(directory, meeting.name, member.number)
+    )
+    if proxies:
+        texts.append(error_text(proxies))
     if is_guest(member):
         return with_notice(ctx, PATH, Notice("good", [*texts, _GUEST]))
     is_sent = await send_new_code(ctx, meeting.name, member.login_id)

@@ -41,7 +41,7 @@ from quorate_web.desk.paging import TablePage, fetch_page
 from quorate_web.desk.refusals import DeskError
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.form import Form
-from quorate_web.server.i18n import lazy
+from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.page import Page
 from quorate_web.server.request import redirect
@@ -100,6 +100,8 @@ class ShownCodePage(Page):
     """The codes for the elections that have opened with the notice."""
     is_lasting: bool
     """Whether the code also works outside this meeting."""
+    proxies: Text | None
+    """Whom the code also votes for."""
     is_secret: bool = True
 
 
@@ -193,6 +195,7 @@ async def show_code(ctx: DeskContext) -> Response:
         mailing = organisation.mailing(notice_for(directory, meeting, member, letter.name))
         link = mailing.link(letter)
         enclosures = enclosures_for(mailing, Wording(organisation.language), letter)
+        proxies = office_door.describe_proxies(directory, meeting.name, member.number)
         return ShownCodePage(
             meeting=meeting,
             member=member,
@@ -201,6 +204,7 @@ async def show_code(ctx: DeskContext) -> Response:
             picture=qr_svg(link),
             enclosures=enclosures,
             is_lasting=meeting.terms.codes != ELECTION_CODES and not is_guest(member),
+            proxies=error_text(proxies) if proxies else None,
         )
 
     return ctx.render_page(await ctx.members(read))
