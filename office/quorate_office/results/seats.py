@@ -135,14 +135,14 @@ def read_seats(
         publication = publications[part.name] if publications else _read_result(client, part.name)
         if publication is not None:
             published.append(publication)
-            seats += _won_seats(
-                client, _with_title(Vote.of_election(part), publication), publication
-            )
-    # A declaration's remark goes on the whole result. A meeting has none until it has ended.
+            first = _with_title(Vote.of_election(part), publication)
+            seats += _won_seats(client, first, publication)
+    # A declaration's remark goes on the whole result. A meeting's takes no remark.
     if published and len(published) == len(vote.standing) and vote.whole == vote.name:
         seats += _declared_seats(vote, published, find_declarations(client, folder, vote))
     if not seats:
         return []
+    # A set's parts have run-offs, but are none.
     if not vote.is_set and (earlier := client.get_rounds(vote.name).earlier.election.name):
         seats = read_seats(client, folder, look_up(client, earlier))
         return [seat for seat in seats if seat.was_won_in(vote)]
@@ -187,9 +187,8 @@ def _with_title(vote: Vote, publication: Publication) -> Vote:
 def _won_seats(client: Client, vote: Vote, publication: Publication) -> Iterator[Seat]:
     seats_before = 0
     for index, question in enumerate(publication.definition.questions):
-        for number, holding in enumerate(
-            _holdings(client, vote, publication, index), seats_before + 1
-        ):
+        holdings = _holdings(client, vote, publication, index)
+        for number, holding in enumerate(holdings, seats_before + 1):
             if holding.winner:
                 yield Seat(number=number, question=question, groups=vote.groups, holdings=[holding])
         seats_before += _seats_of(question)
@@ -219,7 +218,9 @@ def _seats_of(question: Question) -> int:
 def _holdings(client: Client, vote: Vote, publication: Publication, index: int) -> list[Holding]:
     """Return a holding for each winner of a question, or else one without a winner."""
     question, result = publication.counted[index]
-    winners: dict[str, Vote | None] = dict.fromkeys(winners_of(question, result))
+    # In ballot order, since a review of write-ins may change the winners' order of votes.
+    listed_winners = sorted(winners_of(question, result), key=question.choices.index)
+    winners: dict[str, Vote | None] = dict.fromkeys(listed_winners)
     for runoff in filter(None, (later.publication for later in publication.later_rounds)):
         for later_question, later_result in runoff.counted:
             if later_question.id == question.id:

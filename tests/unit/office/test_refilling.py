@@ -21,7 +21,7 @@ from quorate_proto.signing.electorate import MAX_NOTICE_BYTES, MAX_NOTICES
 from quorate_proto.v1.election_pb2 import Election, GetRoundsResponse
 from support.samples.results import HALF, PEOPLE, counted, published
 
-BOARD = counted("approval", {"01": 5, "2": 1}, seats=2, text="Board")
+BOARD = counted("approval", {"01": 5, "1": 1, "2": 1}, seats=2, text="Board")
 CHAIR = counted("plurality", {"2": 5, "0": 1}, text="Chair")
 FOR_PEOPLE = [name for name, method in METHODS.items() if not method.one_choice]
 
