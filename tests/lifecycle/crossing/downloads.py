@@ -4,6 +4,7 @@ import csv
 import io
 import json
 from base64 import b32encode
+from hashlib import sha256
 
 from lifecycle.crossing import figures
 from quorate_proto.signing.encoding import from_base64
@@ -95,6 +96,10 @@ def _check_members(year, _link, content):
         assert member.name in cells, f"it lacks {member}"
 
 
+def _check_document(_year, link, content):
+    assert sha256(content).hexdigest() == link.query["sha256"], "it is another file"
+
+
 def _check_log(_year, _link, content):
     assert json.loads(content)["proven"], "its log is not proven"
 
@@ -115,5 +120,6 @@ _CHECKS = {
     "/roll.csv": _check_members,
     "/receipt.ballot": _check_receipt,
     "/log.json": _check_log,
+    "/documents/file": _check_document,
 }
 """By the path of a download, the function that checks its content."""

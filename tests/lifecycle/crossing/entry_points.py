@@ -15,7 +15,7 @@ BY_VOTE_KIND = {
 }
 """By the name of each of the office's `VoteKind`s, the kinds of the table in which it occurs."""
 
-COMMAND_GROUPS = "election", "mail", "meeting", "paper", "record"
+COMMAND_GROUPS = "document", "election", "mail", "meeting", "paper", "record"
 OTHER_SUBJECTS = (
     "/about /answer /booth /clock /door /going-public /hall /help /looks /members-portal"
     " /nominations /off-site-backups /practice /preflight /roll /settings /small-print"
@@ -33,6 +33,10 @@ BY_VERB = {
         /draft/announce /districts/announce /secret/backup /secret/announce /decision/open
         /sealed/go-on /sealed/paper /sealed/take /meeting/secret /mail /mail/write
         election:announce election:decide election:freeze election:collect meeting:key mail:invite
+    """,
+    "document": """
+        /documents /documents/attach /documents/withdraw /documents/file
+        document:attach document:withdraw
     """,
     "admit": "/election/member /election/admit election:admit",
     "replace-code": "/election/replace /meeting/codes election:replace-code",
@@ -78,7 +82,7 @@ WITHOUT_VERB = {
     """,
     "They only list or print": """
         election:list election:mine election:watch election:status
-        election:link election:freezes
+        election:link election:freezes document:list document:get
         paper:marks mail:status meeting:example meeting:list meeting:result meeting:minutes
     """,
     "A page's script or image asks for them": """

@@ -90,7 +90,8 @@ class Page(HTMLParser):
             self._is_in_template = False
         if tag == "a" and self._is_followed():
             address = urljoin(self.address, self._anchor["href"])
-            self.links.append(Link(words_of(self._label), address, "download" in self._anchor))
+            is_download = "download" in self._anchor or "/documents/file?" in address
+            self.links.append(Link(words_of(self._label), address, is_download))
 
     def _is_followed(self):
         """A script completes a template's links. Those to other languages change the browser's."""

@@ -12,6 +12,7 @@ _TABLE = """
 verb          ordinary   secret  trustees  ordinary-set  secret-set  decision   conflict   meeting    secret-meeting  run-off    secret-run-off  district-run-off
 preview       +          +       +         +             +           +          +          +          +               +          +               +
 invite        +          +       +         +             +           +          +          +          +               +          +               +
+document      +          +       +         +             +           +          +          +          +               +          +               +
 admit         +          +       +         +             +           +          left-out   +          +               +          +               +
 replace-code  +          +       +         +             +           +          +          +          +               +          +               +
 letter        +          +       +         +             +           +          +          +          +               +          +               +

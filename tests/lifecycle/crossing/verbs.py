@@ -8,8 +8,10 @@ import io
 import re
 from datetime import timedelta
 from functools import partial
+from hashlib import sha256
 
 from lifecycle.crossing import figures
+from lifecycle.crossing.pages import site_client
 from lifecycle.crossing.votes import (
     EARLY_VOTERS,
     LATECOMER,
@@ -22,7 +24,9 @@ from lifecycle.installation import quorate
 from lifecycle.model import ANNULMENT_REASON, MOTION
 from lifecycle.post import parameters_of
 from lifecycle.results import words_of
+from support.samples.documents import pdf
 
+DOCUMENT = "Comptes & budget.pdf"
 REMARK = "The count was read out in the boathouse."
 
 
@@ -41,6 +45,23 @@ def invite(year, vote):
     year.open_and_invite(vote)
     codes = {voter.code for voter in vote.voters.values()}
     assert len(codes) == len(vote.fixed), "two members have the same code"
+
+
+def attach_document(year, vote):
+    """A member gets the document that replaces a withdrawn one, and a stranger gets neither."""
+    file = year.world.scratch / DOCUMENT
+    file.write_bytes(pdf("wrong"))
+    year.officer.attach_document(vote.name, file)
+    year.officer.withdraw_document(vote.name, DOCUMENT, sha256(pdf("wrong")).hexdigest())
+    file.write_bytes(pdf(DOCUMENT))
+    year.officer.attach_document(vote.name, file)
+
+    page = year.reader.open(vote, "/documents")
+    assert page.text.count(DOCUMENT) >= 2, f"the withdrawn document is not listed: {page.text}"
+    [link] = page.links_to("/documents/file")
+    assert page.browser.follow(link.address).content == pdf(DOCUMENT)
+    with site_client(year.world, READER) as stranger:
+        assert stranger.get(link.address).status_code == 404, "a stranger gets the document"
 
 
 def admit(year, vote):
@@ -285,6 +306,7 @@ def delete(year, vote):
         part.is_deleted = True
         election = year.world.installation.client.get_election(part.name)
         assert election.HasField("delete_time"), f"{part} still has its ballots"
+        assert not election.documents, f"{part} still has its documents"
     _check_result(year, vote)
     certificate(year, vote)
 
@@ -292,13 +314,14 @@ def delete(year, vote):
 def read_log(year, vote):
     """The audit log of a vote has what officers did with it, also after the ballots are gone."""
     text = year.officer.read_log(vote)
-    for words in (REMARK, "deleted the ballots"):
+    for words in (REMARK, DOCUMENT, "deleted the ballots"):
         assert words in text, f"the audit log lacks {words!r}: {text}"
 
 
 VERBS = {
     "preview": preview,
     "invite": invite,
+    "document": attach_document,
     "admit": admit,
     "replace-code": replace_code,
     "letter": letter,
