@@ -433,6 +433,7 @@ class Meeting:
         minutes: by form, the words of the minutes when they were last read.
         erased: the ids of the people who had been erased by then.
         deleted_roll_calls: the number of its roll calls that had been deleted by then.
+        minutes_readers: the members who have had its minutes by mail.
         codes: by member, what stands for their code in its electorate.
         rekeyed: the number of those codes that were replaced.
         guests: the holders of proxies who are not among the club's people.
@@ -447,6 +448,7 @@ class Meeting:
     present: set = field(default_factory=set)
     proxies: dict = field(default_factory=dict)
     minutes: dict = field(default_factory=dict)
+    minutes_readers: set = field(default_factory=set)
     erased: set = field(default_factory=set)
     codes: dict = field(default_factory=dict)
     rekeyed: int = 0
