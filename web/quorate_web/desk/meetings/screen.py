@@ -47,7 +47,7 @@ async def read_item(ctx: DeskContext, meeting: Meeting, vote: MeetingVote) -> It
 
 
 async def _read_own_election(ctx: DeskContext, vote: MeetingVote) -> OwnElection:
-    details = await ctx.client.get_election_details(vote.election)
+    details = await ctx.client.get_election_details(vote.election, as_officer=True)
     folder = ctx.desk.folder
     return OwnElection(
         entitled=details.election.turnout.eligible,
