@@ -167,3 +167,39 @@ def test_request_that_changes_while_it_is_accepted_waits_again(monkeypatch, stor
     with refused("request-changed"):
         absence.accept(MagicMock(), PLANNED, 1, "5", "Ben", is_guest=False)
     assert (stored[1].state, stored[1].card) == ("waiting", 101)
+
+
+def type_in(seen="5"):
+    directory = directory_for(PLANNED)
+    form = absence.TypedForm(seen, "Tom Tenant", {}, is_guest=True)
+    return absence.type_in(directory, "agm", ADA, form)
+
+
+def test_typed_form_is_accepted_with_its_card_and_one_mail_due(monkeypatch, stored):
+    given = door.GivenProxy(101, None)
+    monkeypatch.setattr(door, "give_proxy_to_guest", lambda *_, **__: (BEN, given))
+    assert type_in() == given
+    accepted = stored[1]
+    assert (accepted.state, accepted.holder, accepted.card) == ("accepted", "Tom Tenant", 101)
+    assert accepted.mail_due > 0
+    type_in()  # the same page, sent twice
+    assert stored[1] == accepted
+
+
+def test_typed_form_gives_no_proxy_in_place_of_an_unseen_request(monkeypatch, stored):
+    monkeypatch.setattr(door, "give_proxy_to_guest", MagicMock())
+    with pytest.raises(absence.StaleFormError):
+        type_in(seen="4")
+    door.give_proxy_to_guest.assert_not_called()
+    assert stored[1] == WAITING
+
+
+def test_request_that_changes_while_a_typed_form_is_saved_stays(monkeypatch, stored):
+    def give_proxy(*_, **__):
+        stored[1] = WAITING._replace(holder="Cyn", at_us=6)
+        return BEN, door.GivenProxy(101, None)
+
+    monkeypatch.setattr(door, "give_proxy_to_guest", give_proxy)
+    with pytest.raises(absence.StaleFormError):
+        type_in()
+    assert (stored[1].state, stored[1].holder, stored[1].card) == ("waiting", "Cyn", 101)
