@@ -23,6 +23,7 @@ _DESK_SUBJECTS = (
     "Proxies that you hold: %(title)s",
     "Call for nominations: %(title)s",
     "Your nomination: %(title)s",
+    "Nominations are closed: %(title)s",
 )
 """Subjects that gettext translates. The others have keys in the letters' `TEXTS`."""
 _SUBJECT_KEY = re.compile(r"(mail\.\w+|meeting\.\w+|meeting|repeat)\.subject")
@@ -202,6 +203,9 @@ class Post:
         if subject.startswith(("Your proxy:", "Proxies that you hold:")):
             choices = "|".join(MOTION + CANDIDATES)
             assert not re.search(rf"\b({choices})\b", text), "a mail has a choice"
+            return True
+        if subject.startswith("Nominations are closed: "):
+            assert "https://" not in text, "the mail about an early close has a link"
             return True
         return is_site_alert(address, text) or subject.startswith(_PAPER_ALERTS)
 
