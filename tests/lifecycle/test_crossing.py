@@ -23,7 +23,15 @@ from quorate_office.votes.vote import VoteKind
 from quorate_web.desk.app import ROUTES
 
 MANUAL = Path(__file__).parents[2] / "docs"
-_ONLY_EXTENDED = {"conflict", "meeting", "secret-run-off", "district-run-off"}
+_ONLY_EXTENDED = {
+    "unopposed",
+    "unopposed-secret",
+    "unopposed-set",
+    "conflict",
+    "meeting",
+    "secret-run-off",
+    "district-run-off",
+}
 """Each of these differs in one respect from a kind that the gate has."""
 
 

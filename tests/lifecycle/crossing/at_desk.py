@@ -96,10 +96,10 @@ class AtDesk(Secretary):
 
     def _write_election(self, vote):
         self._open("/draft/new", template="person", options="all")
-        for _ in vote.parts[1:]:
+        for _ in vote.drafted[1:]:
             self._send("/draft/write", button={"do": "add"})
         given = _settings(vote)
-        for index, part in enumerate(vote.parts):
+        for index, part in enumerate(vote.drafted):
             given |= _question(part, index)
             if part.groups != vote.groups:
                 given[f"q{index}.groups"] = list(part.groups)

@@ -43,7 +43,7 @@ def _question(part):
 
 def _election_file(vote):
     text = f"{toml(**_settings(vote))}ends = {vote.ends.isoformat()}\n"
-    for part in vote.parts:
+    for part in vote.drafted:
         text += f"[[questions]]\n{_question(part)}"
         if part.groups != vote.groups:
             text += toml(groups=part.groups)

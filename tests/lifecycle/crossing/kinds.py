@@ -3,11 +3,20 @@
 from functools import partial
 
 from lifecycle.crossing import votes
+from lifecycle.crossing.unopposed import declare_unopposed
 
 
 def _drafted(make_vote, year, **settings):
     vote = make_vote(year.world.now, year.members, **settings)
     year.draft(vote)
+    return vote
+
+
+def _with_unopposed(make_vote, year, **settings):
+    vote = make_vote(year.world.now, year.members, **settings)
+    vote.unopposed = "Tove Thorn"
+    year.draft(vote)
+    declare_unopposed(year, vote)
     return vote
 
 
@@ -32,4 +41,7 @@ KINDS = {
     "run-off": partial(_runoff_of, votes.election, kind="plain", weighted=True),
     "secret-run-off": partial(_runoff_of, votes.election, kind="secret", weighted=False),
     "district-run-off": partial(_runoff_of, votes.election_set, kind="plain", weighted=False),
+    "unopposed": partial(_with_unopposed, votes.election, kind="plain", weighted=True),
+    "unopposed-secret": partial(_with_unopposed, votes.election, kind="trustees", weighted=False),
+    "unopposed-set": partial(_with_unopposed, votes.election_set, kind="secret", weighted=False),
 }

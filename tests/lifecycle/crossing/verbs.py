@@ -201,6 +201,7 @@ def certificate(year, vote):
             numbers = re.findall(rf"(\d+) {correction}", text)
             expected = set() if vote.left_out and "added" in correction else {"1"}
             assert set(numbers) == expected, f"the certificate has {numbers} {correction}: {text}"
+    assert (f"Elected unopposed {vote.unopposed}" in text) == bool(vote.unopposed), text
     if vote.is_roll_call:
         for member in {*vote.ballots, *vote.left_out} - set(year.erased):
             assert (member.name in text) != vote.is_deleted, f"{member} in the roll call: {text}"

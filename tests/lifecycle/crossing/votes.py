@@ -11,6 +11,7 @@ from lifecycle.model import MOTION, PAPER_DAYS, Election, Meeting, Person, perso
 NORTH = "North"
 SOUTH = "South"
 DISTRICTS = NORTH, SOUTH
+UNOPPOSED_QUESTION = "Who shall keep the books?"
 
 
 def _member(name, number, group, weight, language=""):
@@ -65,6 +66,7 @@ class Vote(Election):
         copied: its copy for next year.
         left_out: the directors with a conflict, who are not among its voters.
         has_erased_voter: whether one of its voters has been erased since.
+        unopposed: the lone candidate of a further question, which only its draft has.
     """
 
     question: str = ""
@@ -76,6 +78,13 @@ class Vote(Election):
     copied: "Vote | None" = None
     left_out: tuple = ()
     has_erased_voter: bool = False
+    unopposed: str = ""
+
+    @property
+    def drafted(self):
+        """Its parts, and then any question that is declared without a vote."""
+        declared = replace(self, question=UNOPPOSED_QUESTION, choices=(self.unopposed,))
+        return [*self.parts, declared] if self.unopposed else self.parts
 
     @property
     def parts(self):
@@ -152,6 +161,7 @@ class Vote(Election):
             voters={},
             fingerprint="",
             left_out=(),
+            unopposed="",
         )
 
     def next_round(self, name, ends, members, *, is_tied=False):
