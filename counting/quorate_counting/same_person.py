@@ -47,7 +47,7 @@ def identify(offices: Offices) -> dict[str, str]:
     keys = {name: spelling_key(name) for names in offices for name in names}
     shared = set[str]()
     for names in offices:
-        uses = Counter(keys[name] for name in set(names))
+        uses = Counter(keys[name] for name in dict.fromkeys(names))
         shared.update(key for key, count in uses.items() if count > 1)
     for name, key in keys.items():
         if key in shared:  # rule 2
