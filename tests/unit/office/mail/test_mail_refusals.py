@@ -59,7 +59,7 @@ def test_mail_that_does_not_fit_the_elections_state_is_refused(state, meeting, k
     client = Mock()
     client.get_election.return_value = election
     client.get_election_details.return_value = Mock(election=election, definition=Mock(ends_us=0))
-    assert refusal_code(find_subject, client, "board", kind, "en") == code
+    assert refusal_code(find_subject, client, "board", kind) == code
 
 
 def test_election_or_meeting_that_is_over_gets_no_letters():
