@@ -349,6 +349,10 @@ WITHOUT_A_ROW = {
         "meeting-show",
         "meeting-code",
     ],
+    "It sends no mail. The ballot, the phones and the minutes show it; see test_crossing.py.": [
+        "document",
+        "withdraw-document",
+    ],
     "It changes the member list. An election's own list of voters stays as it is.": [
         "register",
         "unregister",
