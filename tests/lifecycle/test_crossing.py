@@ -24,6 +24,8 @@ from quorate_web.desk.app import ROUTES
 
 MANUAL = Path(__file__).parents[2] / "docs"
 _ONLY_EXTENDED = {
+    "advance",
+    "secret-advance",
     "unopposed",
     "unopposed-secret",
     "unopposed-set",

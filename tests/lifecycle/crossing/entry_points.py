@@ -6,7 +6,8 @@ vote, give it a verb. Otherwise list it with the reason why it has none.
 
 BY_VOTE_KIND = {
     "DRAFT": "ordinary secret trustees ordinary-set secret-set",
-    "ELECTION": "ordinary secret trustees run-off secret-run-off district-run-off",
+    "ELECTION": "ordinary secret trustees advance secret-advance run-off secret-run-off"
+    " district-run-off",
     "DECISION": "decision conflict",
     "SET": "ordinary-set secret-set",
     "PART": "ordinary-set secret-set district-run-off",

@@ -3,6 +3,7 @@
 from functools import partial
 
 from lifecycle.crossing import votes
+from lifecycle.crossing.advance import in_advance
 from lifecycle.crossing.unopposed import declare_unopposed
 
 
@@ -38,6 +39,8 @@ KINDS = {
     "conflict": partial(_drafted, votes.decision_with_conflict),
     "meeting": partial(_drafted, votes.meetings_vote, kind="plain", weighted=True),
     "secret-meeting": partial(_drafted, votes.meetings_vote, kind="secret", weighted=False),
+    "advance": partial(in_advance, kind="plain", weighted=True),
+    "secret-advance": partial(in_advance, kind="secret", weighted=False),
     "run-off": partial(_runoff_of, votes.election, kind="plain", weighted=True),
     "secret-run-off": partial(_runoff_of, votes.election, kind="secret", weighted=False),
     "district-run-off": partial(_runoff_of, votes.election_set, kind="plain", weighted=False),

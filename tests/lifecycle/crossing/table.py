@@ -9,34 +9,34 @@ from typing import NamedTuple
 
 WORKS = "+"
 _TABLE = """
-verb          ordinary   secret  trustees  ordinary-set  secret-set  decision   conflict   meeting    secret-meeting  run-off    secret-run-off  district-run-off  unopposed  unopposed-secret  unopposed-set
-preview       +          +       +         +             +           +          +          +          +               +          +               +                 +          +                 +
-invite        +          +       +         +             +           +          +          +          +               +          +               +                 +          +                 +
-document      +          +       +         +             +           +          +          +          +               +          +               +                 +          +                 +
-admit         +          +       +         +             +           +          left-out   +          +               +          +               +                 +          +                 +
-replace-code  +          +       +         +             +           +          +          +          +               +          +               +                 +          +                 +
-letter        +          +       +         +             +           +          +          +          +               +          +               +                 +          +                 +
-remind        +          +       +         +             +           +          +          +          +               +          +               +                 +          +                 +
-extend        +          +       +         +             +           +          +          +          +               +          +               +                 +          +                 +
-paper         +          +       +         +             +           no-paper   no-paper   +          +               +          +               +                 +          +                 +
-close         +          +       +         +             +           +          +          +          +               +          +               +                 +          +                 +
-count         +          +       +         +             +           +          +          +          +               +          +               +                 +          +                 +
-result        +          +       +         +             +           +          +          +          +               +          +               +                 +          +                 +
-csv           +          +       +         +             +           +          +          +          +               +          +               +                 +          +                 +
-html          +          +       +         +             +           +          +          +          +               +          +               +                 +          +                 +
-json          +          +       +         +             +           +          +          +          +               +          +               +                 +          +                 +
-voters        +          +       +         +             +           +          +          +          +               +          +               +                 +          +                 +
-record        no-record  +       +         no-record     +           no-record  no-record  no-record  +               no-record  +               no-record         no-record  +                 +
-certificate   +          +       +         +             +           +          +          +          +               +          +               +                 +          +                 +
-audit         no-record  +       +         no-record     +           no-record  no-record  no-record  +               no-record  +               no-record         no-record  +                 +
-run-off       +          +       +         +             +           motion     motion     +          +               +          +               +                 +          +                 +
-fill-seat     +          +       +         +             +           no-seat    no-seat    +          +               +          +               +                 +          +                 +
-remark        +          +       +         +             +           +          +          +          +               +          +               +                 +          +                 +
-copy          +          +       +         +             +           +          +          +          +               +          +               +                 +          +                 +
-annul         +          +       +         +             +           +          +          +          +               +          +               +                 +          +                 +
-erase         +          +       +         +             +           +          +          +          +               +          +               +                 +          +                 +
-delete        +          +       +         +             +           +          +          +          +               +          +               +                 +          +                 +
-log           +          +       +         +             +           +          +          +          +               +          +               +                 +          +                 +
+verb          ordinary   secret  trustees  ordinary-set  secret-set  decision   conflict   meeting    secret-meeting  advance    secret-advance  run-off    secret-run-off  district-run-off  unopposed  unopposed-secret  unopposed-set
+preview       +          +       +         +             +           +          +          +          +               +          +               +          +               +                 +          +                 +
+invite        +          +       +         +             +           +          +          +          +               +          +               +          +               +                 +          +                 +
+document      +          +       +         +             +           +          +          +          +               +          +               +          +               +                 +          +                 +
+admit         +          +       +         +             +           +          left-out   +          +               +          +               +          +               +                 +          +                 +
+replace-code  +          +       +         +             +           +          +          +          +               +          +               +          +               +                 +          +                 +
+letter        +          +       +         +             +           +          +          +          +               +          +               +          +               +                 +          +                 +
+remind        +          +       +         +             +           +          +          +          +               +          +               +          +               +                 +          +                 +
+extend        +          +       +         +             +           +          +          +          +               +          +               +          +               +                 +          +                 +
+paper         +          +       +         +             +           no-paper   no-paper   +          +               +          +               +          +               +                 +          +                 +
+close         +          +       +         +             +           +          +          +          +               +          +               +          +               +                 +          +                 +
+count         +          +       +         +             +           +          +          +          +               +          +               +          +               +                 +          +                 +
+result        +          +       +         +             +           +          +          +          +               +          +               +          +               +                 +          +                 +
+csv           +          +       +         +             +           +          +          +          +               +          +               +          +               +                 +          +                 +
+html          +          +       +         +             +           +          +          +          +               +          +               +          +               +                 +          +                 +
+json          +          +       +         +             +           +          +          +          +               +          +               +          +               +                 +          +                 +
+voters        +          +       +         +             +           +          +          +          +               +          +               +          +               +                 +          +                 +
+record        no-record  +       +         no-record     +           no-record  no-record  no-record  +               no-record  +               no-record  +               no-record         no-record  +                 +
+certificate   +          +       +         +             +           +          +          +          +               +          +               +          +               +                 +          +                 +
+audit         no-record  +       +         no-record     +           no-record  no-record  no-record  +               no-record  +               no-record  +               no-record         no-record  +                 +
+run-off       +          +       +         +             +           motion     motion     +          +               +          +               +          +               +                 +          +                 +
+fill-seat     +          +       +         +             +           no-seat    no-seat    +          +               +          +               +          +               +                 +          +                 +
+remark        +          +       +         +             +           +          +          +          +               +          +               +          +               +                 +          +                 +
+copy          +          +       +         +             +           +          +          +          +               +          +               +          +               +                 +          +                 +
+annul         +          +       +         +             +           +          +          +          +               +          +               +          +               +                 +          +                 +
+erase         +          +       +         +             +           +          +          +          +               +          +               +          +               +                 +          +                 +
+delete        +          +       +         +             +           +          +          +          +               +          +               +          +               +                 +          +                 +
+log           +          +       +         +             +           +          +          +          +               +          +               +          +               +                 +          +                 +
 """
 
 

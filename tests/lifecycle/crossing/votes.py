@@ -67,6 +67,7 @@ class Vote(Election):
         left_out: the directors with a conflict, who are not among its voters.
         has_erased_voter: whether one of its voters has been erased since.
         unopposed: the lone candidate of a further question, which only its draft has.
+        is_in_advance: whether it has opened with a meeting's notice; see `advance.py`.
     """
 
     question: str = ""
@@ -79,6 +80,7 @@ class Vote(Election):
     left_out: tuple = ()
     has_erased_voter: bool = False
     unopposed: str = ""
+    is_in_advance: bool = False
 
     @property
     def drafted(self):
@@ -162,6 +164,7 @@ class Vote(Election):
             fingerprint="",
             left_out=(),
             unopposed="",
+            is_in_advance=False,
         )
 
     def next_round(self, name, ends, members, *, is_tied=False):

@@ -172,7 +172,7 @@ class Year:
 
     def count(self, vote):
         self._count_papers(vote)
-        if vote.meeting:
+        if vote.meeting or vote.is_in_advance:
             self.officer.count_in_meeting(vote)
         elif vote.is_sealed:
             self._await_stage(vote, "OPENING")
