@@ -180,7 +180,7 @@ class Election:
     @property
     def title(self):
         """The title in its mails. A plain repeat has the name "repeat-" and the first one's."""
-        return self.name.replace("repeat-", "Repeat: ")
+        return self.name.replace("repeat-", "Repeat: ").replace("-refill-", ": new vote on seat ")
 
     @property
     def is_sealed(self):

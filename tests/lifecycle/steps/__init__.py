@@ -86,6 +86,7 @@ SCRIPTED = (
     members.let_membership_expire,
     minutes.mail_minutes,
     nominations.elect_nominees,
+    runoffs.fill_seat,
     runoffs.hold_runoff,
     sign_in.offer_sign_in,
     spares.announce_with_spare,
