@@ -240,7 +240,12 @@ class Post:
         if not link:
             return
         with_title = subject.replace("Please vote again: ", "Repeat: ")
-        [occasion] = [occasion for occasion in club.occasions if occasion.title in with_title]
+        # The title of a new vote on a seat begins with the first vote's.
+        [occasion] = [
+            occasion
+            for occasion in club.occasions
+            if re.search(f"{re.escape(occasion.title)}(?!: new vote)", with_title)
+        ]
         self.hand_over(person, occasion, link[0], text, words_of(text_of(mail, "html")))
         if not _NO_INVITATION.search(subject):
             invitation = occasion.name, self._world.code_of(person, occasion), person.email
