@@ -9,7 +9,7 @@ import pytest
 
 from quorate_counting import Question
 from quorate_counting.paper import complete, display_order, offered
-from quorate_counting.publishing.markdown import to_html
+from quorate_counting.publishing.markdown import to_html, with_links
 from quorate_counting.publishing.rule_wording import describe_rules
 from quorate_counting.publishing.sentences import display_names
 from quorate_counting.questions import BYLAWS_VERSION
@@ -117,6 +117,21 @@ def test_markdown_gives_the_same_elements(booth: Booth) -> None:
     )
     for text, html in zip(texts, rendered, strict=True):
         assert events(html) == events(to_html(text)), text
+
+
+def test_addresses_in_a_wording_give_the_same_links(booth: Booth) -> None:
+    texts = [
+        "See https://example.org/a_(1).pdf?",
+        "[It](http://example.org), <b>https://a.b/c</b>.",
+    ]
+    rendered = booth.run(
+        """const { withLinks } = await import("/ui/markdown.js");
+        const { make } = await import("/ui/dom.js");
+        return given.texts.map((text) => make("p", {}, withLinks(text)).innerHTML);""",
+        texts=texts,
+    )
+    for text, html in zip(texts, rendered, strict=True):
+        assert events(html) == events(with_links(text)), text
 
 
 def events(html: str) -> list[object]:

@@ -32,6 +32,7 @@ from support.pages.council import Council
 from support.pages.https import connect
 from support.pages.window import Window
 from support.processes import programs
+from support.samples.documents import pdf
 from support.samples.photos import portrait
 from support.sealed.on_nodes import set_peers
 
@@ -167,6 +168,20 @@ def vote(page, choice="Annika"):
 def type_code(page, code):
     page.locator("[name=code]").fill(code)
     page.locator("form:has([name=code]) [type=submit]").click()
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("name", KINDS)
+def test_ballot_leads_a_member_to_the_documents(club, window, name):
+    content = pdf(name)
+    assert club.office(lambda client: client.attach_document(name, "Report.pdf", content))
+    page = window.context.new_page()
+    page.goto(club.link(name, "gil"))
+    with window.context.expect_page() as opened:
+        page.get_by_role("link", name="Documents").click()
+    with opened.value.expect_download() as download:
+        opened.value.get_by_role("link", name="Report.pdf").click()
+    assert Path(download.value.path()).read_bytes() == content
 
 
 def routes():
