@@ -12,6 +12,7 @@ from support.nodes.cluster import eventually
 from support.pages.accessibility import barriers
 from support.pages.campus import Campus
 from support.pages.hosted_desk import enrol
+from support.pages.pictures import save_picture
 from support.pages.window import DESKTOP, Window, next_page
 from support.processes.programs import kill_group
 from support.services.mail_server import text_of
@@ -250,3 +251,19 @@ def test_absent_owners_are_represented_as_they_instructed(chromium, house, pictu
     minutes = officer.open("/meeting/minutes?name=agm").inner_text("body")
     assert re.findall(r"came with instructions: (\d+)", minutes) == ["4", "3", "1"]
     assert minutes.count("It is not recorded whether the holders followed") == 3
+
+
+def test_a_card_with_two_instructions_fits_a_small_phone_in_german_too(chromium, house):
+    house.run("meeting proxy agm Hal --to Ada --instruct 1=Abstain")
+    house.run("meeting proxy agm Ida --to Ada --instruct 1=No")
+    house.run("meeting begin agm")
+    house.run("meeting check-in agm Ada")
+    house.run("meeting open agm --yes")
+    link = re.search(r"https\S+", house.run("meeting link agm Ada"))[0]
+    house.note_secrets(link)
+    for locale, label in (("en-GB", "Cast 3 ballots"), ("de-DE", "3 Stimmzettel abgeben")):
+        page = Window(chromium, "", viewport=PHONE, locale=locale).open(link)
+        expect(page.locator(".row :checked")).to_have_count(2)
+        save_picture(page, f"phone/absent/card-{locale}")
+        expect(page.get_by_role("button", name=label)).to_be_in_viewport(ratio=1)
+        assert page.evaluate("scrollY") == 0

@@ -409,11 +409,10 @@ def test_a_phone_checks_between_votes_and_keeps_its_alarm(chromium, council, tmp
     vote = meeting.prepare(secret=True, weighted=True, count_every_ballot=True)
     chair(secret.open_secret_vote, vote)
     meeting.vote_yes_in_secret(vote, neighbour, tmp_path)  # fewer than 3 ballots stay unopened
-    for at, choice in enumerate(("Yes", "No")):
-        ballot = page.locator(".ballot").nth(at)
-        ballot.get_by_label(choice, exact=True).check()
-        ballot.get_by_role("button").click()
-        expect(ballot).to_contain_text("The secret ballot is cast.")
+    for index, choice in enumerate(("Yes", "No")):
+        page.locator(".row").nth(index).get_by_label(choice, exact=True).check()
+    page.get_by_role("button", name="Cast 2 ballots").click()
+    expect(page.get_by_text("The secret ballot is cast.")).to_have_count(2)
     council.close(vote)
     page.reload()
     page.route(RECORD, lambda of: held.append(of) if of.request.method == "GET" else of.continue_())
