@@ -156,7 +156,7 @@ def find_subject(client: Client, name: str, kind: Kind, codes: CodeList | None =
         return _meeting_subject(Directory(client, codes), name, kind)
     if kind == Kind.MINUTES:
         problem = f"{name} is no meeting, so it has no minutes; see `quorate mail results`"
-        raise local_error(problem, code="mail-no-minutes")
+        raise local_error(problem, code="mail-no-minutes", name=name)
     if kind == Kind.RESULTS:
         return _results_subject(client, vote, codes)
     return _voting_subject(client, vote, kind)
