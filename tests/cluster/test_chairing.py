@@ -445,7 +445,7 @@ def test_papers_printed_beforehand_are_outdated_by_a_withdrawal(office, capsys):
     outdated = "has changed since its ballot papers were printed"
     assert outdated not in owners.chair()
     owners.follow("Withdraw a candidate")
-    page = desk.press("Record the withdrawal", {"candidate": "q1: Hal"})
+    page = desk.press("Record the withdrawal", {"candidate": "q1/Hal"})
     assert "Hal has withdrawn" in page
     assert "Gus · Ivy" in page
     assert page.count(outdated) == 1

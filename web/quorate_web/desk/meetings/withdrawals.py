@@ -72,10 +72,10 @@ async def withdraw(ctx: DeskContext) -> Response:
 
 
 def _parse_choice(value: str, vote: MeetingVote) -> tuple[str, str]:
-    """Return the question's id and the candidate's name from the form's "id: name"."""
+    """Return the question's id and the candidate's name from the form's "id/name"."""
     for question in vote.draft.questions:
-        if value.startswith(f"{question.id}: "):
-            return question.id, value.removeprefix(f"{question.id}: ")
+        if value.startswith(f"{question.id}/"):
+            return question.id, value.removeprefix(f"{question.id}/")
     raise DeskError(lazy("Choose the candidate who has withdrawn."))
 
 
