@@ -211,7 +211,7 @@ class Year:
             return
         if vote.meeting:
             self.officer.end_meeting(vote.meeting)
-        elif vote.is_sealed:
+        elif vote.is_sealed or vote.is_in_advance:
             self.officer.confirm(vote)
         if vote.is_sealed:
             self._await_stage(vote, "FINAL")
