@@ -367,7 +367,8 @@ def test_desk_sends_a_secret_election_once_its_key_is_saved(manager):
         desk.browser.post("/secret/restore", data=fields, files={"backup": backup})
         desk.open(election_page)
         desk.press("Count the votes", {"passphrase": words, "sure": "yes"})
-        eventually(lambda: "Elected: Hal Hart" in desk.open(page), "the result")
+        eventually(lambda: manager.item.state == VoteState.PUBLISHED, "the result")
+        assert "Hal Hart is elected" in desk.open(page)
         assert "Hal Hart" in desk.open(f"/meeting/projector?name={manager.name}")
 
 
