@@ -242,6 +242,21 @@ def test_election_form_takes_a_set_and_keeps_it_in_a_draft_and_a_copy(world):
     assert not has_waiting_mail(world.installation.folder)
 
 
+def test_search_for_a_director_keeps_the_ticks_and_the_form_explains_only_for(world):
+    browser = world.installation.browser
+    created = browser.post("/roll/set/create", data={"name": "Auditors"})
+    query = {"set": created.url.params["set"], "q": "Cleo", "member": ["Ada Aalto", "Nobody"]}
+    form = form_at(world, "/roll/set", "/roll/set/add", **query)
+    assert form.fields["member"] == ["Ada Aalto", "Cleo Cruz"]
+    assert "2 members" in browser.post("/roll/set/add", data=form.filled({})).text
+
+    hint = "All members are in one group"
+    assert hint not in browser.get("/draft/new?template=person&options=all").text
+    for login in ("Cleo Cruz", "Dina Dahl"):
+        world.installation.run("roll", "remove", login)
+    assert hint in browser.get("/draft/new?template=person&options=all").text
+
+
 def test_first_decision_has_no_rule_until_the_officer_chooses_one(world):
     assert not form_at(world, "/decision/new", "/decision/check").fields.get("rule")
     with pytest.raises(RefusedError, match="Choose the rule"):
