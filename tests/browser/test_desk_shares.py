@@ -36,6 +36,8 @@ def test_the_desk_keeps_shares_paper_and_both_majorities(desk):
     press("It has three decimals", "Do some owners have several lines?")
     press("Add up each owner's lines", "The shares add up to 1,000.")
     expect(main).to_contain_text("The lines 2, 5 of Ann Adler are added up to 200.000.")
+    expect(page.locator("#shares_word")).to_have_value("miteigentumsanteil")
+    page.fill("#shares_word", "")  # so the texts below are the usual ones
     press("Import 3 members", "Your members are imported")
 
     desk.open("/voter?name=Cyn")

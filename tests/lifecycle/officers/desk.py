@@ -184,9 +184,11 @@ class Desk(CommandLine):
             return was_killed or self._browser.get("/roll/progress/now").json()["over"]
 
         keeps_codes = _tick(not self._replaces(replace_codes))
+        answers = {"absent": "keep", "new-people": "yes", "keep-codes": keeps_codes}
+        answers["shares_word"] = ""  # only the step `set_conventions` sets the word
         self._send(
             "/roll/begin",
-            if_asked={"absent": "keep", "new-people": "yes", "keep-codes": keeps_codes},
+            if_asked=answers,
             submit={"is_done": is_done, "again": again},
         )
         if not was_killed:
