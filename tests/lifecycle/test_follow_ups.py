@@ -46,6 +46,14 @@ STORIES = {
         _BACK_UP,
         _RESTORE,
     ],
+    "a result names the new vote on its seat, also after a kill and a restore": [
+        found(seed=10, setting=ELECTORATES, mishap="none"),
+        Step("fill_seat", seed=1, mishap="none"),
+        Step("fill_seat", seed=2, mishap="killed"),
+        Step("fill_seat", seed=3, mishap="repeated"),
+        _BACK_UP,
+        _RESTORE,
+    ],
     "minutes keep an amendment and the meeting's roll calls": [
         found(seed=10, setting=OFFLINE_VOTES, mishap="none"),
         Step("call_meeting", seed=1, mishap="none"),
