@@ -168,7 +168,7 @@ def test_a_meeting_with_proxies_and_a_late_arrival_ends_in_its_minutes(run):
         "1. Approve the accounts? Adopted",
         "Yes 2 (",
         "Excluded Member 02 Entitled to vote 19",
-        "Two thirds of the votes present or represented were needed",
+        "More than half of yes and no votes were needed, that is 2.",
         "Annulled An election officer gave this reason: Too &lt;few&gt;",
         "3. Never asked? Not put to the vote",
     ):
