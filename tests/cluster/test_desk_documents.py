@@ -74,7 +74,9 @@ def test_documents_follow_a_renamed_draft_and_go_when_it_is_discarded(office, se
     assert "The document is attached" in attach(office, name, pdf(name))
 
     editor = office.ada.get(re.search(r'href="(/\w+/edit\?[^"]+)"', draft_page.text)[1])
-    renamed = send(office, editor, "/draft/write", name=f"{name}-2", do="save")
+    names = dict.fromkeys(("name", "title"), f"{name}-2")  # a secret ballot's name is its title
+    renamed = send(office, editor, "/draft/write", groups="members", do="save", **names)
+    assert renamed.status_code == 200, words_in(renamed.text)
     assert file_names(office, f"{name}-2") == ["Budget.pdf"]
     send(office, renamed, discard, sure="yes")
     assert file_names(office, f"{name}-2") == []

@@ -1,10 +1,12 @@
 """An attachment is checked against its hash, and against the size limit."""
 
 from hashlib import sha256
+from types import SimpleNamespace
+from unittest.mock import AsyncMock
 
 import pytest
 
-from quorate_client import Untrusted
+from quorate_client import Unsupported, Untrusted
 from quorate_common.attachments import MAX_ATTACHMENT_BYTES, MAX_DOCUMENT_BYTES
 from quorate_proto.v1.attachment_pb2 import GetAttachmentRequest, GetAttachmentResponse
 
@@ -43,3 +45,12 @@ async def test_empty_or_oversized_attachment_is_refused(scripted, size):
 async def test_wrong_document_is_refused(scripted, file_name, content, problem):
     with pytest.raises(ValueError, match=problem):
         await scripted.client.attach_document("agm", file_name, content)
+
+
+async def test_document_is_refused_before_its_upload_while_an_upgrade_is_held(
+    scripted, monkeypatch
+):
+    status = SimpleNamespace(nodes=[SimpleNamespace(format=9)])
+    monkeypatch.setattr(type(scripted.client), "cluster_status", AsyncMock(return_value=status))
+    with pytest.raises(Unsupported, match="needs data format 10"):
+        await scripted.client.attach_document("agm", "Budget.pdf", b"%PDF-")
