@@ -237,7 +237,7 @@ def test_absent_owners_are_represented_as_they_instructed(chromium, house, pictu
 
     house.start_desk(1)
     house.run("meeting open agm")
-    sees(tom, "Instruction: Blue")
+    sees(tom, "Instruction: 1. Blue")
     cast(tom, 1)
     assert "Blue" in house.run("meeting close agm --yes")
     house.run("meeting repeat agm agm-4")

@@ -64,7 +64,9 @@ export async function secretVotes({ member, fingerprint, servers, liveServer, te
       }
       if (!(member.fingerprint || fingerprint)) form.prepend(make("p", { class: "note" }, texts.compare, " ", grouped(vote.fingerprint)));
       const button = form.querySelector("button.main");
-      button.before(riskNotice(definition));
+      // Above the button, its five lines would push a holder's motion off a small phone.
+      if (form.closest(".holder.motion")) form.append(riskNotice(definition));
+      else button.before(riskNotice(definition));
       if (!member.code) button.before(document.getElementById("code-field").content.cloneNode(true));
       button.hidden = false;
       form.append(caveats(definition));
