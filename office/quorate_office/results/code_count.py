@@ -210,6 +210,8 @@ def may_be_cut_short(client: Client, election: Election, cluster: str, backup_us
         return True
     if election.HasField("restore"):
         return True
+    if backup_us:  # voting had ended, so the backup has everything
+        return False
     # A restore does not mark a vote that opens after it, though its codes may be older.
     may_open_later = election.meeting or (election.HasField("open_time") and not election.sealed)
     return bool(may_open_later) and cluster_id(client) != cluster

@@ -80,3 +80,12 @@ def test_election_that_may_have_opened_after_a_restore_has_no_count(client, code
     assert total(client, codes) == 2
     code_count.cluster_id.return_value = "restored"
     assert total(client, codes) == NoCount.RESTORED
+
+
+def test_vote_that_ended_before_the_backup_keeps_its_count_after_a_restore(client, codes):
+    election = client.get_election.return_value
+    election.open_time.SetInParent()
+    code_count.cluster_id.return_value = "restored"
+    assert total(client, codes) == NoCount.RESTORED
+    codes.store.query("UPDATE code_counts SET backup_us = ?", (election.end_time.ToMicroseconds(),))
+    assert total(client, codes) == 2
