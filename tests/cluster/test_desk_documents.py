@@ -64,7 +64,7 @@ def test_largest_file_is_attached_and_the_minutes_list_it_after_its_withdrawal(o
 @pytest.mark.long
 @pytest.mark.extended
 @pytest.mark.parametrize(
-    ("sealed", "discard"), [("no", "/draft/discard"), ("officer", "/sealed/discard")]
+    ("sealed", "discard"), [("no", "/draft/discard"), ("officer", "/secret/again")]
 )
 def test_documents_follow_a_renamed_draft_and_go_when_it_is_discarded(office, sealed, discard):
     name = f"boat-{sealed}"

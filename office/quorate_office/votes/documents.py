@@ -16,6 +16,7 @@ from quorate_common.attachments import MAX_DOCUMENT_BYTES, MAX_FILE_NAME_BYTES, 
 from quorate_common.files.reading import MIB
 from quorate_counting.display import quoted
 from quorate_office.votes.lookup import look_up
+from quorate_office.votes.vote import Vote
 from quorate_proto.v1.attachment_pb2 import Document
 
 _SUFFIX = ".pdf"
@@ -64,6 +65,19 @@ def require_known(client: Client, folder: Path, name: str) -> None:
     """Raise NotFound unless the name `is_known`."""
     if not is_known(client, folder, name):
         raise NotFound(f"there is no meeting, agenda item, election or draft {quoted(name)}")
+
+
+def look_up_whole(client: Client, folder: Path, name: str) -> Vote:
+    """Look up a name. An agenda item gives its meeting, and a part its set. Raises NotFound."""
+    try:
+        vote = look_up(client, name, meetings=True, drafts_in=folder)
+    except NotFound:
+        client.get_read_token(name)  # so that an unknown name does not read every meeting
+        for listed in client.list_meetings():
+            if client.get_meeting(listed.name).item(name) is not None:
+                return look_up(client, listed.name, meetings=True)
+        raise
+    return vote if vote.whole == name else look_up(client, vote.whole, meetings=True)
 
 
 def attach(  # noqa: PLR0913 - a file, and where it belongs

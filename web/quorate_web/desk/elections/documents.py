@@ -13,7 +13,6 @@ from quorate_common.files.reading import MIB
 from quorate_office.sealed.election_files import load_setup
 from quorate_office.votes import documents
 from quorate_office.votes.agenda_numbers import vote_numbers
-from quorate_office.votes.lookup import look_up
 from quorate_office.votes.vote import RUNNING, Vote, VoteKind
 from quorate_proto.v1.attachment_pb2 import Document
 from quorate_web.desk.fields import FieldError
@@ -55,16 +54,13 @@ class DocumentsPage(Page):
 
 
 async def _read_vote(ctx: DeskContext) -> Vote:
-    """Return what the request names. A meeting's vote or a set's part gives the whole."""
+    """Return what the request names. An agenda item or a set's part gives the whole."""
     name = ctx.form.value("name") or ctx.query("name")
     folder = ctx.desk.folder
     if file := ctx.query("file"):
         _, written = load_setup(folder, file)
         name = written.name
-    vote = await ctx.desk.run(lambda client: look_up(client, name, meetings=True, drafts_in=folder))
-    if vote.whole == vote.name:
-        return vote
-    return await ctx.desk.run(lambda client: look_up(client, vote.whole, meetings=True))
+    return await ctx.desk.run(lambda client: documents.look_up_whole(client, folder, name))
 
 
 def _page_of(vote: Vote) -> str:
