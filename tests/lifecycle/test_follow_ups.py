@@ -63,6 +63,13 @@ STORIES = {
         _BACK_UP,
         _RESTORE,
     ],
+    "minutes are mailed once, across a kill": [
+        found(seed=10, setting=OFFLINE_VOTES, mishap="none"),
+        Step("call_meeting", seed=1, mishap="none"),
+        Step("amend_motion", seed=2, mishap="none"),
+        Step("end_meeting", seed=1, mishap="none"),
+        Step("mail_minutes", seed=2, mishap="killed"),
+    ],
     "the region and the word for shares survive sharing and restores": [
         found(seed=10, setting=ELECTORATES, mishap="none"),
         Step("set_conventions", seed=1, mishap="none"),
