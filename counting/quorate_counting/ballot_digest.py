@@ -1,6 +1,7 @@
 """A hash of an election's groups and questions, by which `rounds` recognises a run-off.
 
-The state machine keeps it of a removed election, so it must not depend on the vocabulary.
+The state machine stores this hash when it removes an election, so the hash must not depend on the
+vocabulary.
 """
 
 import json

@@ -3,8 +3,8 @@
 That decides only the words of a result, "elected" or "chosen", and never a count.
 
 1. A question's `elects_people` decides, if it has that field.
-2. Otherwise its wording suggests people, unless most choices are plainly things. "Chosen" above a
-   board's names does more harm than "elected" beside a dish.
+2. Otherwise the wording gives a *suggestion*: people, unless most choices are plainly things. In
+   doubt it is people, since calling a board "chosen" does more harm than calling a dish "elected".
 3. New questions get the field only where it differs from the suggestion, since older releases
    cannot read it. No node and no audit's verdict depends on the suggestion.
 """

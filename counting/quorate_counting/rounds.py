@@ -3,13 +3,15 @@
 Rule 1. A run-off is for the same groups, and has exactly the questions that the result left open,
         each with its text, its open seats and the candidates who go on.
 Rule 2. It is announced after the round before has ended, and within `MAX_GAP_US`.
-Rule 3. If every candidate goes on, the ballot is also that of a poll that is simply held again.
-        Such a run-off must have the suggested name, or a longer title that contains the first one.
-Rule 4. With that name, or such a title that calls it a run-off, officers may have edited the
-        ballot. Each question must still contain the text of an open one, and have one of the
-        candidates who go on in it.
-Rule 5. A text such as "Elect three" is wrong for fewer seats. If some are filled, the question may
-        therefore have any text, with exactly the open seats and the candidates who go on.
+Rule 3. If every candidate goes on, the run-off has the same ballot as a poll that is simply held
+        again. It must then have the suggested name, or a longer title that contains the first
+        round's title.
+Rule 4. Officers may have edited the ballot if it has the suggested name, or if its longer title
+        calls it a run-off. Each question must still contain the text of an open question, and offer
+        at least one of that question's candidates who go on.
+Rule 5. A text such as "Elect three" is wrong for fewer seats. So if the first round has filled some
+        seats, a question under rule 4 may have any text. It must then have exactly the open seats
+        and the candidates who go on.
 """
 
 from collections.abc import Iterable, Sequence

@@ -11,8 +11,9 @@ Rule 3. A meeting's quorum counts those present or represented, unless the offic
 Rule 4. Nothing opens among unequal weights until the officer has said whether they count.
 Rule 5. Whatever is announced, frozen or created keeps its terms. A run-off or a repeat has the
         readers, codes and weighting of its first round.
-Rule 6. A stored draft is settled again before it opens. Its definition cannot say that "public"
-        was chosen, so a draft that is public by choice also states `latecomers`.
+Rule 6. A stored draft is settled again before it opens. In its definition, "public" looks the same
+        whether the officer chose it or said nothing. So a draft that is public by choice also
+        states `latecomers`, as a sign that it is settled.
 
 What happens to rare weights depends on the ballots that a definition will have, so it is settled
 where that is built: see rule 2 of `quorate_client.sealed.definition`.

@@ -2,8 +2,8 @@
 
 Rule 1. A fact has one line, also if it holds in several parts of a set or votes of a meeting.
 Rule 2. What is ordinary has no line. The invitations always have one.
-Rule 3. A line with one of the desk's facts names the desk. What a document cannot know, it says
-        so, and never gives as zero.
+Rule 3. A line that rests on the desk's word names the desk as its source. If a document cannot know
+        a figure, it says so, and never gives zero instead.
 """
 
 from collections.abc import Callable, Iterator, Sequence

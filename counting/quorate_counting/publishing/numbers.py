@@ -1,7 +1,8 @@
 """How a language or a region writes numbers.
 
-The marks travel with the texts: the translation of `SAMPLE` is that number as the reader writes it.
-So all code that has a `gettext` can format a number. `booth/formats/numbers.js` reads the same.
+The separators of decimals and thousands come from the catalogue: the translation of `SAMPLE` is
+that number as the reader writes it. So all code that has a `gettext` can format a number.
+`booth/formats/numbers.js` reads the same.
 """
 
 import re

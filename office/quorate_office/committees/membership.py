@@ -4,8 +4,8 @@ Rule 1. Each change leaves a row in the audit log, with its officer. The row is 
         store commits, so a failure may leave a row without its change, but never the reverse.
 Rule 2. A member who is no longer in a committee is mailed: after being taken out, after its
         deletion, and after their removal from the member list.
-Rule 3. The store notes each member's address. If the member list has another, the noted one is
-        told. So changing an address first does not keep a member from hearing.
+Rule 3. The store notes each member's address. If the address on the member list changes, a mail
+        goes to the noted one. So an officer cannot hide a removal by changing the address first.
 
 `follow_member_list` finds removals and new addresses. It runs before each change and each decision,
 and in a desk's background job.

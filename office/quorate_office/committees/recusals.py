@@ -1,8 +1,8 @@
 """Leaves directors with a conflict of interest out of one decision.
 
 Rule 1. Fewer than half of the committee can be left out, and only with a reason.
-Rule 2. The others are the whole electorate, and nobody can be added to it. So everybody's consent
-        is theirs, and the last of them ends the voting.
+Rule 2. The other directors are the whole electorate, and nobody can be added to it. So "everybody's
+        consent" needs only their votes, and voting ends once they have all voted.
 Rule 3. A majority of all still needs the yes votes of more than half of the whole committee.
 Rule 4. A copy is another decision. It is for the whole committee, by the rule that was chosen.
 

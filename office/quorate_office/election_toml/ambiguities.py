@@ -1,6 +1,7 @@
 """Finds what a new question leaves open, although its outcome depends on it.
 
-Every way to write a question refuses these. An announced one keeps them, so its file is still read.
+The desk, files and commands all refuse a new question with such an ambiguity. A question that is
+already announced keeps it, so that election's file can still be read.
 """
 
 from collections.abc import Iterable, Iterator

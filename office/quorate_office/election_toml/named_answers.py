@@ -1,7 +1,8 @@
 """The keys `yes`, `no` and `abstain`, which name what a question's answers mean.
 
-A definition has only the list `choices` or `grades`, whose order decides. So the keys become that
-list, and only the reader of the file can refuse a list that may be in the wrong order.
+A definition has only the list `choices` or `grades`, in which an answer's position gives its
+meaning. So the keys are turned into that list. A list that may be in the wrong order must be
+refused while the file is read, since a definition cannot show the mistake.
 """
 
 from typing import cast

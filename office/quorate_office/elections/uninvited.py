@@ -1,6 +1,6 @@
 """Counts the members whom a running election still has to invite.
 
-The election's page leads with them, and ending it early asks again.
+The election's page shows them first, and an officer who ends the voting early is warned of them.
 
 Rule 1. Nobody is left to invite once all have voted. A meeting's vote and a set's part have no
         invitations of their own.

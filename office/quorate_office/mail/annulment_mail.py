@@ -4,7 +4,8 @@ Rule 1. The cancellation is for everybody who has had any mail or a letter about
 Rule 2. An election that was annulled before its first ballot is removed. Its members can be told
         until its name is used again. From then on, the new invitation tells them.
 Rule 3. A part of a set has no mail of its own. Its cancellation is for those members of its groups
-        whom the set's mail has reached. If the whole set is annulled, that has the cancellation.
+        whom the set's mail has reached. If the whole set is annulled, there is one cancellation for
+        the set.
 """
 
 import json

@@ -1,4 +1,4 @@
-"""Checks between two mails whether a mailing must pause for single mails, or stop at the end.
+"""Checks between two mails whether a mailing must pause or stop.
 
 Single mails go before a mailing. A mailing that asks for votes stops when voting is over.
 """

@@ -1,7 +1,7 @@
 """The mails to the directors whom a decision leaves out. They never get a code.
 
-Each is queued with the voters' batch that it stands for, so it goes out whoever begins that.
-`jobs.left_out` writes them.
+Each is queued together with the voters' invitation, result or cancellation. So it goes out no
+matter which desk or command begins that batch. `jobs.left_out` writes them.
 """
 
 from quorate_office.mail.audience import Audience

@@ -1,7 +1,8 @@
 """Which of a meeting's votes can open with the notice. Every check raises LocalError.
 
 Such a vote is an ordinary election, which knows nothing of the hall: not who is present, who is
-excluded, or who the tellers are. Nor can it follow an amendment, so it takes no motion.
+excluded, or who the tellers are. Its wording cannot change after an amendment, so it cannot be a
+motion.
 """
 
 from collections.abc import Iterable

@@ -5,9 +5,11 @@ Only an officer can put an amendment into the motion's words. The minutes' notes
 Rule 1. An amendment's outcome is that of its last vote that was held and not annulled. That may be
         a repeat, or a show of hands.
 Rule 2. A new wording is taken to have the amendments that are adopted by then, and no others.
-Rule 3. The chair answers each amendment that is adopted or undecided, and each that is in the
-        wording and no longer adopted: by a new wording, or by saying that the wording stays.
-Rule 4. An answer holds for one outcome. It passes on to the motion's repeat or show of hands.
+Rule 3. Before the motion is put, the chair must *answer* each amendment that is adopted or
+        undecided, and each that is in the wording but no longer adopted. An answer is either a new
+        wording, or the statement that the wording stays.
+Rule 4. If the amendment's outcome changes, the chair must answer again. Otherwise the answer also
+        counts for a repeat of the motion, or a show of hands on it.
 """
 
 import json

@@ -1,9 +1,10 @@
 """Doubts about a chair's step: facts that can change an outcome, and that only the chair can weigh.
 
 Rule 1: a step with a doubt is taken only if the caller's `accepts` returns True for it.
-Rule 2: the desk asks the chair, and never accepts an objection. A command asks in a terminal, and
-        otherwise needs --yes.
-Rule 3: a doubt that a script may pass, by `Doubt.stops_scripts`, needs no `accepts`.
+Rule 2: a doubt is either an objection or a list of warnings. The desk lets the chair overrule
+        warnings, but never an objection. A command asks in a terminal, and otherwise needs --yes.
+Rule 3: without an `accepts`, the step is taken only if `Doubt.stops_scripts` is false, as it is for
+        a low turnout.
 
 The doubts about closing a vote are in `elections.closing`, since elections have them too.
 """

@@ -1,4 +1,7 @@
-"""The minutes as members get them. `Mailer` is in a lower layer, so it is given this function."""
+"""The minutes as members get them.
+
+`Mailer` is in a lower layer and cannot import this module, so its caller passes the function in.
+"""
 
 from quorate_client import Client
 from quorate_office.meetings.minutes import read_minutes

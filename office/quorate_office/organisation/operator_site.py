@@ -1,12 +1,13 @@
 """The voting site that the operator has given a hosted desk, with `quorate desk --site`.
 
-A link carries a member's code to its site, whose page then sees the vote. So officers do not
-choose the site where an operator has.
+A link carries a member's code to its site, whose page then sees the vote. So if the operator has
+set a site, officers cannot choose another.
 
 Rule 1. If the operator has set a site, every link leads there, whatever else is stored or given.
-Rule 2. A hosted desk goes by its own command line, since the store can be restored or replaced.
-        Commands and other desks go by the accounts, where the desk notes it at each start.
-Rule 3. Whoever serves the site in another way is the operator from then on, and forgets this one.
+Rule 2. A hosted desk takes the site from its own command line, since the store can be restored or
+        replaced. At each start it notes the site in the `AccountStore`, where commands and other
+        desks read it.
+Rule 3. A desk that `quorate start` runs has a voting site of its own, so it deletes that note.
 """
 
 from collections.abc import Generator, Sequence

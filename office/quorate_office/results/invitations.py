@@ -1,11 +1,12 @@
-"""Counts a vote's invited members, and those in two districts, from `roll.code_log`.
+"""Counts a vote's invited members, and those who could vote in two districts, from `roll.code_log`.
 
 Rule 1. There are figures only if the log is complete: it began with the electorate, has every
         change that the cluster knows of, and no restore may have cut it short.
 Rule 2. An invitation is any mail or letter with the member's code, from before voting ended.
-Rule 3. It counts only while that code works. In a meeting it stays, since it has given notice, and
-        a member gets a new code at the door.
-Rule 4. A member of a set counts once, and is invited only if they are to each of their ballots.
+Rule 3. An invitation counts only while its code works. In a meeting it counts even after that,
+        since it has given notice, and the member can get a new code at the door.
+Rule 4. A member of a set counts once, and counts as invited only if they are invited to each of
+        their ballots.
 """
 
 from collections import Counter

@@ -3,8 +3,8 @@
 An officer can give a member any name, but a login id never changes, and no two members have the
 same. It is the name with which the member was first entered.
 
-Rule 1. A login id is shown if it is not the member's name. So it is after a change of name, and for
-        a second member of one name.
+Rule 1. A login id is shown if it is not the member's name. That is the case after a change of name,
+        and for a second member of one name.
 Rule 2. It is also shown if another member, present or removed, has that name or login id, or one
         that looks like it; see `_variants`.
 Rule 3. A login id may be an e-mail address. Other voters read a roll call, so its domain is cut.

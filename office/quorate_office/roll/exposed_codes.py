@@ -1,8 +1,8 @@
 """Notes of the lasting codes that went to a former address, and are still to be replaced.
 
-A note is stored before the address changes, because nothing shows afterwards that it has. So the
-next edit or import finishes the work after a kill or a refusal. A note has the code's public key,
-and means nothing once the voter has another.
+A note is stored before the address changes, because afterwards nothing shows that there was another
+address. So the next edit or import finishes the work after a kill or a refusal. A note has the
+code's public key, and means nothing once the voter has another.
 """
 
 from collections.abc import Iterable

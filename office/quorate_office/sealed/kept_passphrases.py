@@ -4,10 +4,12 @@ An officer gets only the *spare*, which is the key's file under such a passphras
 spare nor the store opens a ballot alone. Every function here raises LocalError.
 
 Rule 1. From data format 10 on, every key that an officer makes at a hosted desk has one.
-Rule 2. The cluster has it before the key is written, so a desk that is lost or restored alone loses
-        none. So the caller shares the store first: see `sharing.share_for_kept_key`.
-Rule 3. It is stored under the public key that it protects. So it never stands for a key with typed
-        words, and two desks that make a key at once do not disturb each other.
+Rule 2. The cluster has the passphrase before the key is written. So no passphrase is lost if only
+        the desk is lost or restored. The caller therefore shares the store first: see
+        `sharing.share_for_kept_key`.
+Rule 3. It is stored under the public key that it protects. So it is never taken for the passphrase
+        of a key that an officer has locked with words of their own, and two desks that make a key
+        at once do not disturb each other.
 Rule 4. It is deleted with its key, for all desks. A restore may be a drill, so that waits until the
         store is in service.
 Rule 5. Its row stays, empty, until the copies in logs and unused space are scrubbed.

@@ -1,4 +1,4 @@
-"""The old cluster's settings, which a restored one keeps. The desk's are in its store.
+"""The old cluster's settings, which a restored one keeps. The desk's settings are in its store.
 
 Rule 1: a backup has the settings that each node ran with, and those of the voting site and of the
 installation. Backups up to version 0.7 have at most the site's.

@@ -4,7 +4,8 @@ The board says who has which weight, and each weight is opened apart. So the las
 weight would show how its few voters voted.
 
 Rule 1: a record has a members' copy if its definition has several weights, and its board opens one
-with fewer than `MIN_BALLOTS_IN_PUBLIC` ballots. The copy differs once the last layer is opened.
+with fewer than `MIN_BALLOTS_IN_PUBLIC` ballots. Until the last layer is opened, the copy is the
+same as the full record.
 Rule 2: it replaces every list of the last layer. With only some replaced, the totals would give the
 others away.
 Rule 3: the hashes are the list's Merkle leaves, in order, so the trustee's signature covers them.

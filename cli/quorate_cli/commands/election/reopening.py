@@ -1,4 +1,4 @@
-"""`quorate election reopen`. It has its own module, because it loads all of the mail."""
+"""`quorate election reopen`. It has its own module, because it imports the mail package."""
 
 from quorate_cli.commands.mail import send
 from quorate_cli.options.actions import interrupt_hint, require_done

@@ -1,4 +1,4 @@
-"""Names the commands with which a motion's wording follows its amendments."""
+"""Tells the chair which command rewords a motion after a vote on its amendment."""
 
 from pathlib import Path
 

@@ -1,7 +1,8 @@
 """The electorates of a set's parts, as one electorate in which each member has one code.
 
-A member's entries have the same salt, and the parts have the same secret. So the entries derive the
-same code, and each has the keys of its own part's code, which follows from that.
+A member's entries have the same salt, and the parts have the same secret. So all of the member's
+entries give the same code. A separate code for each part derives from that one, and each entry has
+the keys of its part's code.
 
 Rule 1. A new code reaches only the entries without a ballot. The member's code is the newest.
 Rule 2. No entry can be removed. So a member who is admitted to their group's parts has their unused
