@@ -21,7 +21,7 @@ MAX_NUMBER = 2**53 - 1
 """The largest integer that is interoperable in JSON."""
 _FRACTION = re.compile(r"([0-9]{1,6}) ?/ ?([0-9]{1,6})")
 _RATIO = re.compile(r"([1-9][0-9]{0,2}):([1-9][0-9]{0,2})")
-_RECUSAL_ID = re.compile(r"([1-9][0-9]{0,3})-of-([1-9][0-9]{0,3})-directors")
+_RECUSAL_ID = re.compile(r"([1-9][0-9]{0,3})-of-([1-9][0-9]{0,3})-without-conflict")
 _COMPARISONS = ("at_least", "more_than")
 
 Base = Literal["yes+no", "yes+no+invalid", "ballots", "present", "entitled"]
@@ -236,7 +236,7 @@ class Recusal(NamedTuple):
     @property
     def question_id(self) -> str:
         """The id that `of` reads."""
-        return f"{self.voters}-of-{self.size}-directors"
+        return f"{self.voters}-of-{self.size}-without-conflict"
 
     @property
     def left_out(self) -> int:

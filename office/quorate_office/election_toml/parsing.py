@@ -23,6 +23,7 @@ from quorate_common.messages import Message, message_of
 from quorate_counting.definition import MAX_PAPER_S, PUBLIC, Definition, DefinitionError
 from quorate_counting.people import without_needless_statement
 from quorate_counting.questions import Question
+from quorate_counting.rules import Recusal
 from quorate_office.election_toml.ambiguities import Ambiguity, find_ambiguities
 from quorate_office.election_toml.details import AttachmentCollector
 from quorate_office.election_toml.errors import ElectionFileError, FieldPath, Table, describe_error
@@ -207,6 +208,7 @@ def _parse_election(table: Table, folder: Path | None) -> WrittenElection:
         text_on_one_line = " ".join(question.text.split())
         _check_texts([text_on_one_line], ("questions", index, "text"))
         _check_added_choice(question, ("questions", index))
+        _check_recusal(definition, index)
     ignores_weights = table.get("weighted") is False
     is_public = table.get("audience") == PUBLIC
     written = WrittenElection(
@@ -353,6 +355,18 @@ def _check_choice_names(table: Table, place: FieldPath) -> None:
             if similar := get_close_matches(name, choices, n=1):
                 reason = f"is not one of the choices (perhaps {similar[0]!r})"
                 raise ElectionFileError((*place, key, name), reason)
+
+
+def _check_recusal(definition: Definition, index: int) -> None:
+    """Refuse an id that states a recusal, unless the opening compares it with a committee."""
+    is_compared = definition.is_decision and index == 0
+    if Recusal.of(definition.questions[index].id) and not is_compared:
+        reason = Message(
+            "this decision leaves directors out, but its committee, its voters or its rules have "
+            "changed; ask for a new decision instead",
+            code="left-out-changed",
+        )
+        raise ElectionFileError(("questions", index, "id"), reason)
 
 
 def _check_added_choice(question: Question, place: FieldPath) -> None:

@@ -11,6 +11,7 @@ from quorate_counting.definition import Definition
 from quorate_counting.publishing.rule_wording import describe_rules
 from quorate_counting.rules import MORE_THAN_HALF, Recusal
 from quorate_office.committees.recusals import divide, for_whole_committee, with_recusal
+from quorate_office.election_toml import ElectionFileError, parse_draft_table
 from quorate_office.letters.recusals import with_recusal_note
 from quorate_office.organisation.mail_account import SettingError
 from quorate_office.roll import left_out
@@ -54,6 +55,20 @@ def test_leaving_out_needs_a_minority_of_the_committee_and_a_reason(
     assert refusal.value.field == field
 
 
+@pytest.mark.parametrize(
+    ("settings", "earlier_questions"),
+    [
+        ({"groups": ["members"]}, []),
+        ({"voters": ["a"], "roll_call": True}, [{"text": "Sell it?", "method": "motion"}]),
+    ],
+)
+def test_only_a_decisions_motion_can_state_a_recusal(settings, earlier_questions):
+    motion = {"id": Recusal(5, 7).question_id, "text": "Buy it?", "method": "motion"}
+    table = {"title": "Boat", "ends": "2040-01-01T00:00:00Z", "sealed": False, **settings}
+    with pytest.raises(ElectionFileError, match="leaves directors out"):
+        parse_draft_table(table | {"name": "boat", "questions": [*earlier_questions, motion]})
+
+
 def test_three_of_seven_can_be_left_out():
     assert divide(committee("abcdefg"), set("abc"), "Kin.").recusal == Recusal(4, 7)
     assert divide(committee("abcdefg"), (), "").recusal is None
@@ -75,7 +90,9 @@ def test_consent_is_not_worded_as_a_majority_where_both_need_all_voters():
     assert "100% of the votes of the directors without a conflict" in describe_rules(motion)[0]
 
 
-@pytest.mark.parametrize("question_id", ["q1", "7-of-7-directors", "3-of-7-directors", "5-of-7"])
+@pytest.mark.parametrize(
+    "question_id", ["q1", "7-of-7-without-conflict", "3-of-7-without-conflict", "3-of-5-directors"]
+)
 def test_other_ids_state_no_recusal(question_id):
     assert Recusal.of(question_id) is None
 
