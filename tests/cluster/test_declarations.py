@@ -105,6 +105,7 @@ def test_unopposed_office_is_on_the_ballots_description_and_in_the_certificate(c
     assert f"Elected unopposed: {ANN}. Nominees refused: 0. Withdrawn: 1." in ballot.description
     copy = set_drafts.copy_vote(club.client, club.folder, look_up(club.client, name))
     assert copy.definition.description == "Please vote."
+    assert [question.text for question in copy.definition.questions] == [CHAIR, TREASURER]
     form = {"kind": "draft", "name": name, "office": "1"}
     assert "The ballot is fixed" in club.ada.post("/nominations/undeclare", data=form).text
     club.show_list()

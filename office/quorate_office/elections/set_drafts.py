@@ -21,8 +21,9 @@ from quorate_office.elections.drafting import draft_or_empty, progress
 from quorate_office.elections.runoff import sealed_terms
 from quorate_office.letters.wording import Wording
 from quorate_office.nominations.checks import draft_warnings
-from quorate_office.nominations.declarations import without_declarations
+from quorate_office.nominations.declarations import with_declared_questions, without_declarations
 from quorate_office.organisation.settings import Organisation
+from quorate_office.results.declared import find_declarations
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates.secret import stored_ids
@@ -275,12 +276,14 @@ def was_interrupted(codes: CodeList, written: WrittenElection) -> bool:
 
 
 def copy_vote(client: Client, folder: Path, vote: Vote) -> WrittenElection:
-    """Return an announced vote as an unnamed draft, with its annulled parts too."""
+    """Return an announced vote as an unnamed draft, with annulled parts and declared offices."""
     require_announced(vote)
     # The cluster has dropped any part that was annulled before its first ballot.
     definitions = list(stored_plain_parts(folder, vote).values())
     if not definitions:
         definitions = [read_details(client, vote, part).definition for part in vote.parts]
+    if not vote.is_part:
+        definitions = with_declared_questions(definitions, find_declarations(client, folder, vote))
     sealed = read_sealed(client, vote.parts[0])
     terms = None if sealed is None else sealed_terms(sealed.definition)
     return replace(join_definitions(vote.title, definitions), sealed=terms)

@@ -11,13 +11,16 @@ Rule 3. Opening stores the declarations under the election's identity. Results r
 
 import json
 import re
+from bisect import insort
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from itertools import chain, count
 from pathlib import Path
 from typing import NamedTuple
 
 from quorate_client import LocalError, WrittenElection
+from quorate_counting.definition import Definition
 from quorate_counting.publishing.desk_facts import Declaration
 from quorate_counting.publishing.parts import Phrasing
 from quorate_counting.publishing.report import declared_outcome
@@ -32,6 +35,7 @@ from quorate_office.nominations.records import (
     Nomination,
     Records,
     Source,
+    find_call,
     short_digest,
 )
 from quorate_office.store.database import STORE_FILE, Store
@@ -97,6 +101,35 @@ def with_declarations(description: str, declared: Sequence[Declared]) -> str:
     return "\n\n".join(filter(None, [own_text, "\n".join(lines)]))
 
 
+def with_declared_questions(
+    parts: Sequence[Definition], declarations: Iterable[Declaration]
+) -> list[Definition]:
+    """Return an election's ballots with the questions that were declared, for a copy."""
+    part_of = {frozenset(part.groups): part for part in parts}
+    everybody = frozenset[str]().union(*part_of)
+    for declaration in declarations:
+        question = Question.from_json(json.loads(declaration.question))
+        # A file's questions get their ids from their order, so another may have taken this one.
+        taken_ids = {other.id for part in part_of.values() for other in part.questions}
+        ids = chain([question.id], (f"q{number}" for number in count(1)))
+        free_id = next(question_id for question_id in ids if question_id not in taken_ids)
+        # The cluster never got its candidates' photos and long statements.
+        question = replace(question, id=free_id, details=())
+
+        groups = frozenset(declaration.groups) or everybody
+        new_part = replace(parts[0], groups=tuple(sorted(groups)), questions=())
+        part = part_of.get(groups, new_part)
+        questions = list(part.questions)
+        insort(questions, question, key=_place)
+        part_of[groups] = replace(part, questions=tuple(questions))
+    return list(part_of.values())
+
+
+def _place(question: Question) -> tuple[int, str]:
+    """Return a key that sorts the usual ids, such as "q9" and "q10", as their draft did."""
+    return len(question.id), question.id
+
+
 def fitting(description: str, declared: Sequence[Declared]) -> list[Declared]:
     """Return as many declarations as a description has room for."""
     stated = list[Declared]()
@@ -147,10 +180,15 @@ def plan_opening(folder: Path, source: Source, draft: WrittenElection) -> Openin
         parts[index] = replace(part, definition=replace(part.definition, description=description))
 
     outcomes = list[DeclaredOutcome]()
+    voting_groups = set(chain.from_iterable(ballots))
     for office in declared.values():
-        concerned = set(office.declaration.groups or everybody)
+        declaration = office.declaration
+        concerned = set(declaration.groups or everybody)
+        # If only some districts vote, an office for everybody is not theirs alone to fill again.
+        if not concerned <= voting_groups:
+            declaration = declaration._replace(groups=tuple(sorted(concerned)))
         untold = sorted(concerned - told_groups[office.office])
-        outcomes.append(DeclaredOutcome(office.declaration, untold))
+        outcomes.append(DeclaredOutcome(declaration, untold))
     return Opening(_joined(_without_questions(draft, decided_ids), parts), outcomes)
 
 
@@ -191,6 +229,24 @@ def _joined(whole: WrittenElection, parts: Sequence[WrittenElection]) -> Written
     if whole.is_set and (len(parts) > 1 or whole.sealed is None):
         return replace(whole, parts=tuple(parts))
     return replace(whole, definition=parts[0].definition, parts=())
+
+
+def carry_declarations(folder: Path, annulled: str, repeat: Source, name: str) -> None:
+    """Move an annulled election's call to its repeat, if the call has declarations."""
+
+    def carry() -> None:
+        with Store(folder) as store, store.transaction():
+            records = Records(store)
+            for call in records.calls():
+                if (
+                    call.election == annulled
+                    and records.declared(call)
+                    and not records.call(repeat)
+                ):
+                    records.put_call(call._replace(source=repeat, election=name))
+
+    if find_call(folder, annulled):
+        retrying(carry)
 
 
 def keep_outcomes(folder: Path, opening: Opening, identity: bytes) -> None:

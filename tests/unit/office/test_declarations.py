@@ -253,6 +253,39 @@ def test_without_a_contest_nothing_opens_and_the_declaration_is_mailed(club):
     assert Ending(club.live()).readers() == []
 
 
+def test_office_for_everybody_keeps_its_groups_if_only_one_district_votes(club):
+    club.draft = set_of(draft_of(CHAIR, groups=("north",)), draft_of(TREASURER))
+    club.declare()
+    [outcome] = club.opening().outcomes
+    assert outcome.declaration.groups == BOTH
+
+
+@pytest.mark.parametrize("treasurers_groups", [BOTH, ("south",)])
+@pytest.mark.parametrize("chairs_groups", [BOTH, ("north",)])
+def test_copy_has_a_declared_question_for_its_groups(club, chairs_groups, treasurers_groups):
+    if chairs_groups == treasurers_groups:
+        club.draft = draft_of(CHAIR, TREASURER, HOST)
+    else:
+        contested = draft_of(CHAIR, HOST, groups=chairs_groups)
+        club.draft = set_of(contested, draft_of(TREASURER, groups=treasurers_groups))
+    club.declare()
+    written, [outcome] = club.opening()
+    ballots = [part.definition for part in written.parts or [written]]
+    copied = declarations.with_declared_questions(ballots, [outcome.declaration])
+    drafted = [part.definition for part in club.draft.parts or [club.draft]]
+    assert {part.groups: part.questions for part in copied} == {
+        part.groups: part.questions for part in drafted
+    }
+
+
+def test_copied_question_gets_a_free_id_if_another_has_taken_its_own(club):
+    club.declare()
+    [outcome] = club.opening().outcomes
+    ballot = draft_of(CHAIR, replace(HOST, id=TREASURER.id)).definition
+    [copied] = declarations.with_declared_questions([ballot], [outcome.declaration])
+    assert [question.id for question in copied.questions] == ["q1", "q2", "q3"]
+
+
 def test_district_without_a_ballot_is_told_by_mail(club):
     north = draft_of(CHAIR, groups=("north",))
     club.draft = set_of(north, draft_of(TREASURER, groups=("south",)))
