@@ -4,9 +4,9 @@ Rule 1: each sync checks its files (`storage.pinned_disk`). `DataFolder.watch` a
 a timer, so that an idle node does not go on calling itself ready.
 Rule 2: the node exits with a status at which supervisors leave it down. The copy at the old path
 may be older than what the node has acknowledged.
-Rule 3: it does not start again while the file that it missed is missing. Docker restarts a node
-whatever its status, and nodes that all start with empty folders would form a new, empty cluster.
-A note beside the data folder names that file.
+Rule 3: the node does not start again until the file that vanished is back. Docker restarts a node
+whatever its status, and nodes that all start with empty folders would form a new, empty cluster. A
+note beside the data folder names that file.
 """
 
 import asyncio

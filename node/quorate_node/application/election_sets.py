@@ -1,6 +1,7 @@
 """Finds a set of elections with its parts.
 
-To its members a set is one election. So the read token of any part gives those of all.
+To its members a set is one election. So a caller with one part's read token gets the tokens of all
+parts.
 """
 
 from collections.abc import Sequence

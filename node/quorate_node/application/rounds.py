@@ -4,8 +4,8 @@
 
 Rule 1: a run-off that is annulled, or has missed its quorum, may be held again. One that leaves
 seats open has a run-off of its own. Any other is the last round.
-Rule 2: an election's read token gives those of its other rounds, if they are for the same groups or
-the same named voters.
+Rule 2: a caller with an election's read token gets the tokens of its other rounds, if they are for
+the same groups or the same named voters.
 """
 
 from collections.abc import Sequence

@@ -5,9 +5,9 @@ audit log has the spellings, and only the ballots have their votes.
 
 Rule 1: deleting the ballots does not end the warning. Its figures become upper bounds.
 Rule 2: a review never changes, so a node works on it once, however many ask.
-Rule 3: the same ballots give the void votes that exceed what one person may get. That figure is
-left out if the ballots are gone, and for weights in an ordinary election, where it could single out
-a voter. A secret ballot's record has it anyway.
+Rule 3: the node also counts the votes that are void because a ballot gave one person more than is
+allowed. That figure is left out if the ballots are gone, and for weights in an ordinary election,
+where it could single out a voter. A secret ballot's record has it anyway.
 """
 
 import asyncio

@@ -1,7 +1,7 @@
 """What the state knows of an annulment: who made it when, and how far the count had come.
 
-Rule 1: all but the result follows from the audit log and the ballot box. So it is also known of
-elections that an earlier release annulled, and it outlasts a deletion.
+Rule 1: everything except the result is read from the audit log and the ballot box. So it is also
+known of elections that an earlier release annulled, and it outlasts a deletion.
 Rule 2: the result comes with the command, from format 10 on, and only a published one is kept.
 """
 

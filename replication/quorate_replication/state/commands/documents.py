@@ -5,9 +5,9 @@ an agenda item, an election or a set. No record has these actions' rows, and no 
 
 Rule 1: a document is attached before its meeting or election ends, and is never replaced. It can
 be withdrawn at any time. Its file then goes, and its entry stays.
-Rule 2: a name that nothing has yet takes documents too, because the draft of a secret ballot or a
-set is not in the cluster. Members have not seen those, so a withdrawal leaves no entry. They pass
-only to an election or a set that an officer announces.
+Rule 2: documents can also be attached to a name that is not in use yet, because the draft of a
+secret ballot or a set is not in the cluster. Members have not seen those, so a withdrawal leaves no
+entry. An election or a set that takes the name gets them only if an officer announces it.
 Rule 3: the files go with the ballots, and the entries go when their name becomes free.
 """
 
