@@ -4,8 +4,8 @@ A ballot has only names. No count depends on this, so it may change between rele
 
 1. Names are one person's if they differ only in case, accents, punctuation, titles or word order.
 2. Two names in one question are always two people's.
-3. A remark, as in "Ann Lee (treasurer)", makes no other person. But different remarks after one
-   name tell namesakes apart, and then the name without any is neither's.
+3. A remark is ignored, so "Ann Lee (treasurer)" is Ann Lee. But different remarks after one name
+   mean different people, and the name without a remark then matches none of them.
 """
 
 import re
