@@ -32,6 +32,8 @@ from quorate_office.letters.wording import Wording
 from quorate_office.mail.audience import require_restored
 from quorate_office.mail.compose import MAX_SUBJECT_CHARS
 from quorate_office.mail.queue import Kind, MailQueue
+from quorate_office.nominations.declarations import carry_declarations
+from quorate_office.nominations.records import Source, SourceKind
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.named_voters import require_election_voters
 from quorate_office.sealed.election_files import file_for, load_setup
@@ -39,7 +41,7 @@ from quorate_office.sealed.restored import REASON
 from quorate_office.sealed.set_definitions import stored_plain_parts
 from quorate_office.terms import inherit
 from quorate_office.votes.draft_files import is_kept_in_file
-from quorate_office.votes.lookup import look_up_or_none, read_details, read_sealed
+from quorate_office.votes.lookup import look_up, look_up_or_none, read_details, read_sealed
 from quorate_office.votes.vote import Vote
 from quorate_proto.signing.confusables import MAX_NAME_BYTES
 
@@ -92,10 +94,21 @@ def _is_drafted(client: Client, folder: Path, repeat: Repeat) -> bool:
 def hold_again(client: Client, folder: Path, vote: Vote) -> Repeat:
     """Draft an election's repeat, with an invitation that gives the reason, unless there is one.
 
-    It has the same ballot, rules and voters, without the candidates who had withdrawn. Raises
+    It has the same ballot, rules and voters, without the candidates who had withdrawn. An annulled
+    election has no result to list its declared offices, so the repeat takes those over. Raises
     NotFound and LocalError.
     """
     first = vote.with_siblings
+    repeat = _draft_repeat(client, folder, first)
+    if not repeat.is_announced and look_up(client, first.name, removed=True).is_annulled:
+        kind = SourceKind.FILE if repeat.file else SourceKind.DRAFT
+        carry_declarations(
+            folder, first.name, Source(kind, repeat.file or repeat.name), repeat.name
+        )
+    return repeat
+
+
+def _draft_repeat(client: Client, folder: Path, first: Vote) -> Repeat:
     name = first.name
     require_restored(first)
     originals = [

@@ -9,7 +9,6 @@ from quorate_proto.signing.electorate import MAX_NOTICE_BYTES
 # These leave a remark room for its own words.
 _MAX_QUOTED_BYTES = 64
 _MAX_TITLE_BYTES = MAX_NOTICE_BYTES // 2
-_MARKDOWN_SIGN = re.compile(r"[\\`*_\[\]<>#]")
 
 
 def word_question(text: str, language: str) -> str:
@@ -19,10 +18,10 @@ def word_question(text: str, language: str) -> str:
 
 
 def word_description(leaver: str, first_title: str, language: str) -> str:
-    """Return the new ballot's description, in Markdown."""
+    """Return the new ballot's description."""
     gettext = translations(language).gettext
     text = gettext("{name} does not take the seat that they won in “{title}”. This vote fills it.")
-    return _MARKDOWN_SIGN.sub(r"\\\g<0>", text.format(name=leaver, title=first_title))
+    return text.format(name=leaver, title=first_title)
 
 
 def word_remark(leaver: str, office: str, title: str) -> str:
