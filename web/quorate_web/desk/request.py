@@ -41,6 +41,7 @@ from quorate_office.i18n import DESK_LANGUAGES, SOURCE_LANGUAGE, translations
 from quorate_office.jobs.folder_watch import check_folder_in_place
 from quorate_office.network.lan import lan_url
 from quorate_office.organisation.operator_site import operator_site, operator_sites
+from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_web.desk.fields import DeskForm
@@ -475,6 +476,13 @@ async def http_error(request: Request, error: Exception) -> Response:
     """Render an HTTP error as a page."""
     status = error.status_code if isinstance(error, HTTPException) else 500
     return DeskContext(request, {}, {}).show_message(http_error_text(status), status=status)
+
+
+def readable_codes(ctx: DeskContext) -> CodeList | None:
+    """Return the code list if it can be read: the chair can do without. Call it in a thread."""
+    with suppress(LocalError):
+        return ctx.desk.codes()
+    return None
 
 
 def confirmed(ctx: DeskContext) -> bool:

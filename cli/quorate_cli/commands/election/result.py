@@ -159,10 +159,10 @@ def _tables(client: Client, vote: Vote, publications: Sequence[Publication]) -> 
 def _office_lines(client: Client, vote: Vote, publications: Sequence[Publication]) -> list[str]:
     """Return the offices that this folder has declared, and who has won several."""
     from quorate_cli.output.results import several_office_lines  # noqa: PLC0415 - as `_table`
-    from quorate_office.store.database import STORE_FILE  # noqa: PLC0415
+    from quorate_office.roll.credentials import is_officers_folder  # noqa: PLC0415
 
     set_title = vote.title if vote.is_set else ""
-    if not Path(STORE_FILE).exists():  # only officers need the modules below
+    if not is_officers_folder(Path()):  # only officers need the modules below
         return several_office_lines(publications, set_title)
     from quorate_office.nominations.declarations import describe, heading  # noqa: PLC0415
     from quorate_office.results.declared import find_declarations  # noqa: PLC0415

@@ -6,6 +6,7 @@ from typing import Annotated
 import typer
 
 from quorate_cli.options.common import Settings, name_option, with_settings
+from quorate_cli.options.instructions import read_instructions
 from quorate_cli.options.mail_account import UrlOption
 from quorate_cli.options.meeting import (
     MEMBER_HELP,
@@ -35,7 +36,6 @@ from quorate_office.meetings.absence import TypedForm
 from quorate_office.meetings.advance_codes import notice_for
 from quorate_office.meetings.members import is_guest
 from quorate_office.meetings.minutes import read_attendance
-from quorate_office.meetings.typed_instructions import read_instructions
 
 MembersArgument = Annotated[list[str], typer.Argument(metavar="MEMBER...", help=MEMBER_HELP)]
 

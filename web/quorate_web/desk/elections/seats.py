@@ -23,9 +23,8 @@ from quorate_web.desk.elections.decisions import announce_further_vote
 from quorate_web.desk.elections.election_form import usual_end
 from quorate_web.desk.fields import FieldError, FormError, read_timestamp
 from quorate_web.desk.hosting.before_opening import Card, check_before_opening
-from quorate_web.desk.meetings.meeting_request import readable_codes
 from quorate_web.desk.refusals import describe_error
-from quorate_web.desk.request import DeskContext, confirmed, desk_page
+from quorate_web.desk.request import DeskContext, confirmed, desk_page, readable_codes
 from quorate_web.server.form import FormFields
 from quorate_web.server.i18n import Text
 from quorate_web.server.page import Page

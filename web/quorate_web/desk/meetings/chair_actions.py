@@ -23,13 +23,12 @@ from quorate_web.desk.meetings.meeting_request import (
     meeting_action,
     meeting_name,
     read_meeting,
-    readable_codes,
     show,
 )
 from quorate_web.desk.meetings.opening import open_or_ask
 from quorate_web.desk.meetings.secret_count import counts_of
 from quorate_web.desk.refusals import DeskError
-from quorate_web.desk.request import DeskContext, confirmed, require_confirmed
+from quorate_web.desk.request import DeskContext, confirmed, readable_codes, require_confirmed
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect

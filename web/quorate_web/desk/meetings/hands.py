@@ -44,11 +44,10 @@ from quorate_web.desk.meetings.meeting_request import (
     meeting_name,
     read_meeting,
     read_names,
-    readable_codes,
     refusal_text,
     show_form,
 )
-from quorate_web.desk.request import DeskContext
+from quorate_web.desk.request import DeskContext, readable_codes
 from quorate_web.desk.weights import decimal_mark
 from quorate_web.server.form import Form
 from quorate_web.server.i18n import Text

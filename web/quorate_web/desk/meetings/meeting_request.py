@@ -6,7 +6,6 @@ outcome travels there as a notice, which is shown once.
 
 import secrets
 from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import wraps
 from typing import NamedTuple, TypeVar
@@ -16,7 +15,6 @@ from starlette.responses import Response
 from quorate_client import LocalError, Meeting
 from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.refusals import MeetingRefused
-from quorate_office.roll.credentials import CodeList
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.refusals import ACTION_ERRORS, describe_error
 from quorate_web.desk.request import DeskContext, desk_page
@@ -103,13 +101,6 @@ async def read_names(
     if not numbers:
         return {}
     return await with_members(ctx, meeting, lambda members: members.names(numbers))
-
-
-def readable_codes(ctx: DeskContext) -> CodeList | None:
-    """Return the code list if it can be read: the chair can do without. Call it in a thread."""
-    with suppress(LocalError):
-        return ctx.desk.codes()
-    return None
 
 
 def show(ctx: DeskContext, page: MeetingPage, status: int = 200) -> Response:

@@ -15,10 +15,9 @@ from quorate_web.desk.meetings.meeting_request import (
     MeetingPage,
     meeting_name,
     read_meeting,
-    readable_codes,
     show,
 )
-from quorate_web.desk.request import DeskContext
+from quorate_web.desk.request import DeskContext, readable_codes
 from quorate_web.server.i18n import Text
 from quorate_web.server.i18n.errors import error_text
 

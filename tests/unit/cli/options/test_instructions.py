@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 
+from quorate_cli.options.instructions import read_instructions
 from quorate_client import LocalError, Meeting, MeetingState, MeetingVote, VoteState
 from quorate_counting import Question
 from quorate_counting.rules import Presence
-from quorate_office.meetings.typed_instructions import read_instructions
 from quorate_office.meetings.votes import motion
 from quorate_record.meetings import MeetingTerms, VoteDraft
 
