@@ -13,6 +13,7 @@ from quorate_counting.publishing.desk_facts import Declaration, DeskFacts
 from quorate_counting.publishing.parts import Phrasing
 from quorate_counting.publishing.report import report
 from quorate_counting.questions import AWAITED_CANDIDATES, MAX_TEXT_BYTES, Question
+from quorate_office.elections import repeating
 from quorate_office.letters.outcomes import lay_out
 from quorate_office.nominating import answers, calls, declaring, filling, proposals
 from quorate_office.nominating.ballots import Ballot
@@ -284,6 +285,20 @@ def test_copied_question_gets_a_free_id_if_another_has_taken_its_own(club):
     ballot = draft_of(CHAIR, replace(HOST, id=TREASURER.id)).definition
     [copied] = declarations.with_declared_questions([ballot], [outcome.declaration])
     assert [question.id for question in copied.questions] == ["q1", "q2", "q3"]
+
+
+@pytest.mark.parametrize("is_annulled", [True, False])
+def test_repeat_takes_over_the_declarations_of_an_annulled_election(club, monkeypatch, is_annulled):
+    club.declare()
+    first = Mock(is_annulled=is_annulled)
+    first.name = "board"
+    monkeypatch.setattr(repeating, "look_up", Mock(return_value=first))
+    monkeypatch.setattr(repeating, "_draft_repeat", Mock(return_value=repeating.Repeat("again")))
+    repeating.hold_again(club.client, club.folder, Mock(with_siblings=first))
+    source = Source(SourceKind.DRAFT, "again")
+    opening = declarations.plan_opening(club.folder, source, draft_of(CHAIR))
+    declared = [outcome.declaration.text for outcome in opening.outcomes]
+    assert declared == ([TREASURER.text] if is_annulled else [])
 
 
 def test_district_without_a_ballot_is_told_by_mail(club):

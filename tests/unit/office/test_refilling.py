@@ -9,11 +9,13 @@ import pytest
 from quorate_client import LocalError, MeetingState, SealedStage
 from quorate_counting import Question
 from quorate_counting.pitfalls import other_seats
+from quorate_counting.publishing.markdown import to_text
 from quorate_counting.registry import METHODS
 from quorate_office.elections import refilling
 from quorate_office.elections.candidacies import candidacy_warnings
 from quorate_office.elections.seat_ballot import Candidate, check_names, field_for, seat_question
 from quorate_office.i18n import LANGUAGES
+from quorate_office.results.seat_wording import word_description
 from quorate_office.results.seats import Holding, read_seats
 from quorate_office.votes.seat_names import NewVote, read_name
 from quorate_office.votes.vote import Vote
@@ -215,3 +217,8 @@ def test_check_before_opening_names_who_stands_twice():
     [warning] = candidacy_warnings([chair, CHAIR[0], treasurer])
     assert "Di Dunn (1. Chair, 3. Treasurer)" in warning
     assert candidacy_warnings([chair, CHAIR[0]]) == []
+
+
+def test_new_ballot_shows_the_signs_in_a_title_without_backslashes():
+    title = "Local #12 [north_east]"
+    assert f"“{title}”" in to_text(word_description("Ann", title, "en"))
