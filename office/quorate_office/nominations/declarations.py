@@ -107,6 +107,9 @@ def with_declared_questions(
     """Return an election's ballots with the questions that were declared, for a copy."""
     part_of = {frozenset(part.groups): part for part in parts}
     everybody = frozenset[str]().union(*part_of)
+    # A secret ballot states "one vote each" in every question, but its draft did not.
+    asked = [question for part in parts for question in part.questions]
+    is_unweighted = all(question.weighted is False for question in asked)
     for declaration in declarations:
         question = Question.from_json(json.loads(declaration.question))
         # A file's questions get their ids from their order, so another may have taken this one.
@@ -115,6 +118,8 @@ def with_declared_questions(
         free_id = next(question_id for question_id in ids if question_id not in taken_ids)
         # The cluster never got its candidates' photos and long statements.
         question = replace(question, id=free_id, details=())
+        if is_unweighted and question.weighted is None and not parts[0].weighted:
+            question = replace(question, weighted=False)
 
         groups = frozenset(declaration.groups) or everybody
         new_part = replace(parts[0], groups=tuple(sorted(groups)), questions=())

@@ -279,6 +279,14 @@ def test_copy_has_a_declared_question_for_its_groups(club, chairs_groups, treasu
     }
 
 
+def test_copied_question_has_one_vote_each_like_the_rest_of_a_secret_ballot(club):
+    club.declare()
+    [outcome] = club.opening().outcomes
+    ballot = draft_of(replace(CHAIR, weighted=False)).definition
+    [copied] = declarations.with_declared_questions([ballot], [outcome.declaration])
+    assert [question.weighted for question in copied.questions] == [False, False]
+
+
 def test_copied_question_gets_a_free_id_if_another_has_taken_its_own(club):
     club.declare()
     [outcome] = club.opening().outcomes
