@@ -96,6 +96,7 @@ class ChairPage(MeetingPage):
     hands_name: Callable[[str], str]
     suits_hands: Callable[[MeetingVote], bool]
     has_candidates: Callable[[MeetingVote], bool]
+    is_unopened: Callable[[MeetingVote], bool]
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -168,6 +169,7 @@ async def chair(ctx: DeskContext) -> Response:
         hands_name=hands_name,
         suits_hands=lambda vote: not objection_to_hands(meeting, vote),
         has_candidates=lambda vote: bool(candidacies(vote)),
+        is_unopened=votes.is_unopened,
     )
     return show(ctx, page)
 
