@@ -122,6 +122,7 @@ def test_owners_elect_from_home_and_in_the_hall(chromium, tmp_path, is_secret): 
             ballot = opened.value
             ballot.wait_for_selector("[name=code]")
             save_picture(ballot, f"advance/{kind}-phone-login")
+            assert not is_secret or "does not work here" not in ballot.inner_text("main")
             ballot.fill("[name=code]", re.search("Your code for item 2: (.*)", in_hall)[1])
             ballot.press("[name=code]", "Enter")
             vote(ballot, is_secret=is_secret)

@@ -67,6 +67,9 @@ async function begin() {
     await keepDraftsOf(kept.name);
     return showLogin(kept, chosen, true);
   }
+  // A meeting's page has led here, and the meeting's code does not fit an election on its agenda.
+  const isInvited = invitations.some((invitation) => invitation.election === chosen);
+  if (query.has("item") && !isInvited) return showLogin({}, chosen, false);
   // A link takes precedence, even if it has lost its code: it may be another voter's.
   const isLink = letter.code || letter.name !== (site.voter ?? "") || query.has("link");
   if (isLink || !recalled.code) {
