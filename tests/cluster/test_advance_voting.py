@@ -339,8 +339,11 @@ def test_desk_sends_a_secret_election_once_its_key_is_saved(manager):
         eventually(lambda: len(manager.server.mails) == len(MAILED), "the notices")
         notices = manager.mails()
         election_page = f"/election?{urlencode({'name': manager.item.election})}"
+        assert "Not sent" not in desk.open(election_page)
         assert "Send invitations" not in desk.open(election_page)
         assert "Ann" in desk.follow("See the invitations")
+        proxy_form = desk.open(f"/meeting/request?name={manager.name}")
+        assert "A proxy does not cover this election" in proxy_form
 
         manager.server.mails.clear()
         desk.open(f"/meeting/codes?name={manager.name}")
@@ -370,6 +373,8 @@ def test_desk_sends_a_secret_election_once_its_key_is_saved(manager):
         eventually(lambda: manager.item.state == VoteState.PUBLISHED, "the result")
         assert "Hal Hart is elected" in desk.open(page)
         assert "Hal Hart" in desk.open(f"/meeting/projector?name={manager.name}")
+        token = manager.client.get_read_token(manager.item.election)
+        assert f"#t={to_base64(token)}" in desk.open(f"/meeting/settings?name={manager.name}")
 
 
 @pytest.mark.extended

@@ -61,8 +61,12 @@ def _uses_lasting_codes(client: Client) -> bool:
 
 
 def _read_auditors_links(client: Client, meeting: Meeting, site: str) -> list[tuple[str, str]]:
-    published = [vote for vote in meeting.votes if vote.state == VoteState.PUBLISHED]
+    published = [vote for vote in meeting.agenda if vote.state == VoteState.PUBLISHED]
     if not (meeting.members_only and site and published):
         return []
-    token = client.get_read_token(meeting.name)
-    return [(vote.draft.title, read_link(site, vote.name, token)) for vote in published]
+    meeting_token = client.get_read_token(meeting.name)
+    links = list[tuple[str, str]]()
+    for vote in published:
+        token = client.get_read_token(vote.election) if vote.has_own_election else meeting_token
+        links.append((vote.draft.title, read_link(site, vote.election, token)))
+    return links
