@@ -43,6 +43,8 @@ class _Loop(uvloop.Loop):
 def event_loop():
     """Yield an event loop that runs in a thread of its own."""
     loop = _Loop()
+    # The desk's threads wait for the node, which needs a thread of the same pool to count.
+    loop.set_default_executor(ThreadPoolExecutor(max_workers=64))
     stop = asyncio.Event()
 
     def run():
