@@ -141,9 +141,11 @@ def test_owners_elect_from_home_and_in_the_hall(chromium, tmp_path, is_secret): 
             desk.press("button:has-text('Close the vote anyway')")
             # The others wait a minute for the dead node, which may have signed for ballots.
             expect(projector.locator("main")).to_contain_text("Elected", timeout=120_000)
+            expect(projector.locator("main")).not_to_contain_text("ended the voting early")
             check(projector, f"{kind}-projector-result")
             check(desk.open(CHAIR), f"{kind}-chair-result")
 
+            page.goto("about:blank")  # the chair's page would reload itself during the next step
             run("meeting open agm --yes")
             if not is_secret:  # as the page advises, since the second code has replaced the login
                 phone.goto("about:blank")

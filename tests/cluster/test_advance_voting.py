@@ -206,8 +206,10 @@ def test_owners_vote_from_home_and_in_the_hall(manager, kind):
     assert "Elected: Hal Hart" in minutes
     assert "Voting opened with the notice, and closed" in minutes
     assert "Entitled to vote 4 (weight 360)" in minutes
+    assert "ended the voting early" not in minutes
     results = manager.mail("results")["ann"]
     assert "Elected: Hal Hart" in results
+    assert "ended the voting early" not in results
     token = manager.client.get_read_token(manager.item.election)
     assert f"#t={to_base64(token)}" in results
 

@@ -23,6 +23,7 @@ from quorate_office.publishing import describe_sealed, find_publication
 from quorate_office.results.annulments import read_annulment
 from quorate_office.results.rounds import with_later_rounds
 from quorate_office.sealed.restored import REASON
+from quorate_office.votes.advance import as_item
 from quorate_office.votes.agenda_numbers import amended_number, vote_numbers
 
 
@@ -57,10 +58,10 @@ def read_items(client: Client, meeting: Meeting) -> list[ItemResult]:
         ItemResult(numbers[vote.name], vote, amends=amended_number(meeting, vote.name))
         for vote in meeting.agenda
     ]
-    return [_with_result(client, item) for item in items]
+    return [_with_result(client, meeting, item) for item in items]
 
 
-def _with_result(client: Client, item: ItemResult) -> ItemResult:
+def _with_result(client: Client, meeting: Meeting, item: ItemResult) -> ItemResult:
     vote = item.vote
     if vote.state == VoteState.ANNULLED:
         annulment = read_annulment(vote.draft.title, client.get_results(vote.election))
@@ -70,7 +71,7 @@ def _with_result(client: Client, item: ItemResult) -> ItemResult:
     sealed = client.get_sealed_election(vote.election, e=vote.sealed) if vote.sealed else None
     publication = find_publication(client, vote.election)
     if publication is not None:
-        publication = with_later_rounds(client, publication)
+        publication = with_later_rounds(client, as_item(publication, meeting))
     read_token = client.get_read_token(vote.election) if vote.has_own_election else b""
     return item._replace(publication=publication, sealed=sealed, read_token=read_token)
 

@@ -55,6 +55,7 @@ from quorate_office.results.tellers import tellers_of
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.former_names import stored_names
+from quorate_office.votes.advance import as_item
 from quorate_office.votes.agenda_numbers import vote_numbers
 from quorate_office.votes.vote import Vote
 from quorate_proto.signing.confusables import name_key
@@ -293,6 +294,7 @@ class _VoteReader:
         )
         if publication is None:
             return record
+        publication = as_item(publication, self.meeting)
         record = record._replace(publication=with_later_rounds(self.client, publication))
         if vote.paper_ballots:
             election = self.client.get_election(vote.election)

@@ -21,7 +21,7 @@ from quorate_office.elections.runoff import needs_runoff
 from quorate_office.meetings import guards, votes, weighting
 from quorate_office.meetings.amendments import Outcome, outcome_of
 from quorate_office.publishing import describe_irregularities
-from quorate_office.votes.advance import advance_definition
+from quorate_office.votes.advance import advance_definition, as_item
 from quorate_office.votes.agenda_numbers import amended_number, vote_numbers
 
 
@@ -111,6 +111,7 @@ def describe_vote(
     if counted is None:
         return item
 
+    counted = counted._replace(publication=as_item(counted.publication, meeting))
     publication, sealed = counted
     tied = [
         question

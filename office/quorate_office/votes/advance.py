@@ -2,9 +2,10 @@
 
 from dataclasses import replace
 
-from quorate_client import Client, MeetingVote
+from quorate_client import Client, Meeting, MeetingVote
 from quorate_counting.decision import with_candidates
 from quorate_counting.definition import ELECTION_CODES, Definition
+from quorate_counting.publishing.publication import Publication
 from quorate_counting.questions import Question
 from quorate_record.meetings import MeetingTerms, VoteDraft
 
@@ -41,3 +42,10 @@ def standing_draft(client: Client, vote: MeetingVote) -> VoteDraft:
         standing = [choice for choice in question.candidates if choice not in gone]
         questions.append(with_candidates(question, standing) if gone and standing else question)
     return replace(vote.draft, questions=tuple(questions))
+
+
+def as_item(publication: Publication, meeting: Meeting) -> Publication:
+    """Return a result as its meeting reports it. A close after the meeting began is not early."""
+    if not 0 < meeting.began_us <= publication.closed_us:
+        return publication
+    return replace(publication, corrections=replace(publication.corrections, closed_early=False))

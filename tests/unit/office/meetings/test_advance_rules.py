@@ -16,15 +16,17 @@ from quorate_client import (
     VoteState,
 )
 from quorate_common.data_format import NEEDS_FORMAT_10
+from quorate_counting.publishing.publication import Corrections
 from quorate_counting.rules import MORE_THAN_HALF, Majority, Quorum
 from quorate_office.meetings import advance
 from quorate_office.meetings.advance_rules import require_room_for_tellers, require_suitable
 from quorate_office.meetings.changes import change_meeting
 from quorate_office.meetings.hands import objection_to_hands
 from quorate_office.meetings.votes import candidates, draft_of, motion, upcoming_vote
-from quorate_office.votes.advance import advance_definition
+from quorate_office.votes.advance import advance_definition, as_item
 from quorate_record.meetings import MeetingTerms, VoteDraft
 from support.fakes.fake_meeting import client_for
+from support.samples.results import EXAMPLES, published
 
 DAY_US = 86_400_000_000
 QUORUM = Quorum(MORE_THAN_HALF, counts="represented")
@@ -117,3 +119,16 @@ def test_new_meeting_is_taken_back_while_the_upgrade_is_held():
     with pytest.raises(Unsupported):
         change_meeting(client, "agm", None, TERMS, {"agm-1": BOARD})
     client.delete_meeting.assert_called_once_with("agm")
+
+
+@pytest.mark.parametrize(
+    ("began_us", "is_early"), [(0, True), (10 * DAY_US, True), (8 * DAY_US, False)]
+)
+def test_close_is_early_only_before_the_meeting_has_begun(began_us, is_early):
+    meeting = replace(meeting_with(BOARD, VoteState.PUBLISHED), began_us=began_us)
+    closed = replace(
+        published(EXAMPLES["adopted"]),
+        closed_us=9 * DAY_US,
+        corrections=Corrections(closed_early=True),
+    )
+    assert as_item(closed, meeting).corrections.closed_early == is_early
