@@ -143,8 +143,9 @@ def read_seats(
     if not seats:
         return []
     # A set's parts have run-offs, but are none.
-    if not vote.is_set and (earlier := client.get_rounds(vote.name).earlier.election.name):
-        seats = read_seats(client, folder, look_up(client, earlier))
+    first_round = vote.name if vote.is_set else _first_round(client, vote.name)
+    if first_round != vote.name:
+        seats = read_seats(client, folder, look_up(client, first_round))
         return [seat for seat in seats if seat.was_won_in(vote)]
     new_votes = _list_new_votes(client)
     return [
@@ -172,6 +173,13 @@ def _unnoted(reason: str) -> LocalError:
         "repeat this step"
     )
     return local_error(text, code="seat-unnoted", reason=reason)
+
+
+def _first_round(client: Client, name: str) -> str:
+    """Return the name of the election that began a series of run-offs, or else `name`."""
+    while earlier := client.get_rounds(name).earlier.election.name:
+        name = earlier
+    return name
 
 
 def _read_result(client: Client, name: str) -> Publication | None:

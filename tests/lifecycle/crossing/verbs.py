@@ -227,7 +227,9 @@ def audit(year, vote):
 
 
 def run_off(year, vote):
-    runoff = year.prepare_runoff(vote, "Deuxième tour")
+    # A second run-off has the ballot of the first, so only its name links the two.
+    is_runoff = vote is not year.votes[0]
+    runoff = year.prepare_runoff(vote, f"{vote.name} run-off" if is_runoff else "Deuxième tour")
     year.hold(runoff)
     _check_result(year, runoff)
     if not runoff.meeting:
