@@ -161,10 +161,10 @@ def test_a_files_rare_weights_are_named_once_and_until_the_first_vote_opens(run,
     run("meeting begin filed")
     run(f"meeting check-in filed {' '.join(OWNERS)}")
     assert rare in desk.open("/meeting/vote?name=filed")
-    assert rare in desk.open("/meeting?name=filed")
+    assert rare not in desk.open("/meeting?name=filed")  # only the form asks for a decision
     desk.press("Open the vote")
     run("meeting close filed --yes")
-    assert rare not in desk.open("/meeting?name=filed") + run("meeting add filed 'Lease?'")
+    assert rare not in desk.open("/meeting/vote?name=filed") + run("meeting add filed 'Lease?'")
 
 
 def test_the_chair_reads_what_is_withheld_before_the_first_secret_vote(run, desk):

@@ -21,6 +21,7 @@ from quorate_proto.signing.codes import format_code
 from quorate_record.crypto.trustee_keys import derive_keys
 from quorate_record.trustees.files import PublicKeys
 from quorate_web.desk.app import ROUTES
+from quorate_web.desk.meetings.advance import open_with_notice
 from quorate_web.desk.state import DeskSite
 from quorate_web.server.cluster import ClusterClient
 from quorate_web.server.rendering import Renderer
@@ -87,6 +88,7 @@ def browser(folder):
     """Serve the desk's pages, with a header in place of signing in."""
     profile, settings = Profile.load(folder / "cluster"), Settings(cluster=folder / "cluster")
     pages = Starlette(routes=ROUTES)
+    pages.state.open_with_notice = open_with_notice
     pages.state.site = DeskSite(
         settings=settings,
         client=ClusterClient(profile),
