@@ -7,7 +7,7 @@ from quorate_office.i18n.shares_word import is_word, tidy_word
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.importing import Preview
 
-_UNIT = re.compile(r"\(.*|\[.*|(?:\bin\s+)?[%‰].*|[\s/]+[0-9].*")
+_UNIT = re.compile(r"\(.*|\[.*|(?:\bin\s+)?[%‰].*|(?<![\s/])[\s/]+[0-9].*")
 """The end of a heading such as "Shares (of 1,000)" or "Shares in %"."""
 _PLAIN_WORD = Headings("<marks.votes>|<ballot_headings.weight>")
 """Words such as "votes" and "weight". A heading with one of them names no kind of share."""
