@@ -31,6 +31,8 @@ _ONLY_EXTENDED = {
     "unopposed-set",
     "conflict",
     "meeting",
+    "ordinary-set",
+    "run-off",
     "secret-run-off",
     "district-run-off",
 }

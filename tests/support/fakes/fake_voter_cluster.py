@@ -156,6 +156,10 @@ class StandIn:
             definition=definition, response=response, is_on_hold=False, is_uncountable=False
         )
 
+    async def list_documents(self, name):
+        await self.get_election(name)
+        return []
+
     async def get_attachment(self, digest: str) -> bytes:
         if digest not in self.files:
             raise NotFound(digest)

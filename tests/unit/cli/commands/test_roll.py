@@ -97,7 +97,7 @@ def test_the_same_file_again_changes_nothing(terminal: Terminal) -> None:
     put(MEMBERS)
     imported(terminal)
     kept, seq = Path("letters.csv").read_bytes(), terminal.cluster.state.roll.state.signed.log.seq
-    assert "2 as before\ndone: 0 changes" in imported(terminal)
+    assert "2 as before\ntotal of 'weight': 4 in the file\ndone: 0 changes" in imported(terminal)
     assert Path("letters.csv").read_bytes() == kept
     assert terminal.cluster.state.roll.state.signed.log.seq == seq
 
@@ -120,7 +120,8 @@ def test_a_dry_run_shows_the_difference_and_does_nothing(terminal: Terminal) -> 
     told = imported(terminal, "--dry-run")
     assert "+ Eve (staff, weight 1)\n~ Ada: staff, weight 1 -> staff, weight 2\n" in told
     assert "= Bob (board)\n" in told
-    assert "1 not in the file, and left as they are\nnothing was done" in told
+    assert "1 not in the file, and left as they are\ntotal of 'weight': " in told
+    assert " in the file\nnothing was done" in told
     assert sorted(voters(terminal)) == ["Ada", "Bob"]
     document = json.loads(imported(terminal, "--dry-run", "--json"))
     assert (document["new"], document["changed"], document["done"]) == (["Eve"], ["Ada"], 0)
