@@ -43,6 +43,19 @@ async def test_file_is_a_download_with_a_safe_name(ctx):
     assert b"".join([chunk async for chunk in response.body_iterator]) == CONTENT
 
 
+@pytest.mark.parametrize(("lag_s", "backoffs"), [(0, []), (0.002, [0.05]), (1, [0.25])])
+async def test_download_gives_way_on_a_busy_machine(ctx, monkeypatch, lag_s, backoffs):
+    chunks = (await download(ctx)).body_iterator
+    readings = iter([0, attachments.CHUNK_PAUSE_S + lag_s])
+    monkeypatch.setattr(attachments, "monotonic", lambda: next(readings))
+    sleep = AsyncMock()
+    monkeypatch.setattr(attachments, "asyncio", SimpleNamespace(sleep=sleep))
+    assert CONTENT.startswith(await anext(chunks))
+    await chunks.aclose()
+    pauses = [call.args[0] for call in sleep.await_args_list]
+    assert pauses == pytest.approx([attachments.CHUNK_PAUSE_S, *backoffs])
+
+
 async def test_downloads_share_one_copy_also_after_its_eviction(ctx, monkeypatch):
     monkeypatch.setattr(attachments, "MAX_CACHED_DOCUMENT_BYTES", 0)
     responses = await asyncio.gather(*(download(ctx) for _ in range(100)))

@@ -5,6 +5,7 @@ from collections import OrderedDict
 from collections.abc import AsyncIterator, Iterable
 from contextlib import suppress
 from dataclasses import dataclass
+from time import monotonic
 from weakref import WeakValueDictionary
 
 from quorate_client import AsyncClient, NotFound, QuorateError, reading_with
@@ -18,8 +19,10 @@ MAX_PARALLEL_FETCHES = 8
 MAX_CACHED_DOCUMENT_BYTES = 64 << 20
 MAX_PARALLEL_DOCUMENTS = 2  # a node allows no more downloads on one connection
 CHUNK_PAUSE_S = 0.002
-"""Downloads take turns, and each chunk is followed by this pause. That leaves the process to the
-ballots, however many members fetch a document. Together they get at most 32 MB/s."""
+"""Downloads take turns, and each chunk waits for this pause. Together they get at most 32 MB/s."""
+_IDLE_LAG_S = 0.001  # the resolution of the event loop's timers
+_BACKOFF_PER_LAG = 50
+_MAX_BACKOFF_S = 0.25
 STATEMENTS_TIMEOUT_S = 5.0
 """After this, a ballot is shown without the statements that have not arrived."""
 
@@ -29,6 +32,18 @@ class _Document:
     """A document's content. Unlike bytes, it can be referred to weakly."""
 
     content: bytes
+
+
+async def _give_way() -> None:
+    """Pause a download, and for much longer if the pause shows that the machine is busy.
+
+    Sending also costs the proxy's CPU, which a meeting needs when all phones vote at once.
+    """
+    began = monotonic()
+    await asyncio.sleep(CHUNK_PAUSE_S)
+    lag_s = monotonic() - began - CHUNK_PAUSE_S - _IDLE_LAG_S
+    if lag_s > 0:
+        await asyncio.sleep(min(lag_s * _BACKOFF_PER_LAG, _MAX_BACKOFF_S))
 
 
 class AttachmentCache:
@@ -90,7 +105,7 @@ class AttachmentCache:
     async def _paced_chunks(self, document: _Document) -> AsyncIterator[bytes]:
         for start in range(0, len(document.content), CHUNK_BYTES):
             async with self._sending:
-                await asyncio.sleep(CHUNK_PAUSE_S)
+                await _give_way()
             yield document.content[start : start + CHUNK_BYTES]
 
     async def statements(
