@@ -1,6 +1,7 @@
 """Offices that are filled without a vote or left vacant, at the desk on a real node."""
 
 import secrets
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 
 import pytest
@@ -9,6 +10,7 @@ from quorate_client import LocalError
 from quorate_office.elections import drafting, refilling, set_drafts
 from quorate_office.erasure import Eraser
 from quorate_office.meetings.codes import creating, follow_members
+from quorate_office.meetings.copying import copy_meeting
 from quorate_office.results.seats import read_seats
 from quorate_office.roll.electorates import writing
 from quorate_office.votes.lookup import look_up, read_details
@@ -267,6 +269,13 @@ def test_meeting_lists_a_declared_office_in_its_minutes(club, name):
     assert "Take back" not in club.show_list()
     outcome = f"Outcomes 1. {CHAIR} Elected unopposed {ANN} Declared without a vote."
     assert outcome in club.read("/meeting/minutes", name)
+
+    next_terms = replace(terms, meeting_id=secrets.token_bytes(16))
+    original = club.client.get_meeting(name)
+    copy, _ = copy_meeting(
+        club.client, club.codes, next_terms, [f"{name}-next"], bytes(16), original=original
+    )
+    assert club.client.get_meeting(copy).agenda[0].draft == before.draft
 
 
 @extended

@@ -23,13 +23,13 @@ from quorate_office.nominations.declarations import (
     fitting,
     is_as_declared,
     with_declarations,
+    with_question,
 )
 from quorate_office.nominations.records import (
     Declared,
     DeclaredOutcome,
     Nomination,
     SourceKind,
-    question_key,
     short_digest,
     vote_in,
 )
@@ -132,7 +132,7 @@ def take_back(live: LiveCall, office: int) -> None:
     vote = _vote_of(meeting, declared.key)
     if meeting is not None and vote is not None:
         others = {index: other for index, other in live.declared.items() if index != office}
-        draft = vote.draft if office in live.keys else _with_question(vote, declared)
+        draft = vote.draft if office in live.keys else with_question(vote.draft, declared)
         _reword(live, meeting, vote, draft, others)
     _store(live, office, None)
 
@@ -223,22 +223,6 @@ def _follow_in_meeting(live: LiveCall, office: int) -> None:
     if not kept:  # an item without a vote has no other settings
         draft = VoteDraft(draft.title, (), description=draft.description)
     _reword(live, meeting, vote, draft, live.declared)
-
-
-def _with_question(vote: MeetingVote, declared: Declared) -> VoteDraft:
-    """Return a vote's draft with a declared question back in its place."""
-    former = VoteDraft.read(declared.former_vote.encode())
-    keys = [question_key(question.id, vote.name) for question in former.questions]
-    place = keys.index(declared.key)
-    question = former.questions[place]
-    if not vote.draft.questions:
-        draft = vote.draft
-        return replace(
-            former, title=draft.title, description=draft.description, questions=(question,)
-        )
-    questions = list(vote.draft.questions)
-    questions.insert(place, question)
-    return replace(vote.draft, questions=tuple(questions))
 
 
 def _reword(

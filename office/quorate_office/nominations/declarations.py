@@ -36,10 +36,13 @@ from quorate_office.nominations.records import (
     Records,
     Source,
     find_call,
+    question_key,
     short_digest,
+    vote_in,
 )
 from quorate_office.store.database import STORE_FILE, Store
 from quorate_office.store.locks import retrying
+from quorate_record.meetings import VoteDraft
 
 _SIGN = "\N{BLACK DIAMOND}"
 """It begins the heading of the declarations, so that they are found in any language."""
@@ -142,6 +145,22 @@ def fitting(description: str, declared: Sequence[Declared]) -> list[Declared]:
         if len(with_declarations(description, [*stated, office]).encode()) <= MAX_TEXT_BYTES:
             stated.append(office)
     return stated
+
+
+def with_question(draft: VoteDraft, declared: Declared) -> VoteDraft:
+    """Return the draft of a meeting's vote with a declared question back in its place."""
+    former = VoteDraft.read(declared.former_vote.encode())
+    keys = [question_key(question.id, vote_in(declared.key)) for question in former.questions]
+    place = keys.index(declared.key)
+    question = former.questions[place]
+    if not draft.questions:
+        return replace(
+            former, title=draft.title, description=draft.description, questions=(question,)
+        )
+    questions = list(draft.questions)
+    if question not in questions:  # an interruption may have left it on the agenda
+        questions.insert(place, question)
+    return replace(draft, questions=tuple(questions))
 
 
 def read_declared(folder: Path, source: Source) -> tuple[Call | None, dict[int, Declared]]:
