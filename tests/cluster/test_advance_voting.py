@@ -118,12 +118,14 @@ class Manager:
         return self.mails()
 
     def mails(self):
-        """Return each reader's only mail, by their first name."""
+        """Return each reader's only mail about this meeting, by their first name."""
         texts = {}
         for address, content in self.server.mails:
             reader, _, _ = address.partition("@")
-            assert reader not in texts
-            texts[reader] = text_of(message_from_bytes(content, policy=policy.default))
+            text = text_of(message_from_bytes(content, policy=policy.default))
+            if self.name in text:  # a replaced code is also mailed for the other tests' meetings
+                assert reader not in texts
+                texts[reader] = text
         return texts
 
     @property
@@ -350,7 +352,7 @@ def test_desk_sends_a_secret_election_once_its_key_is_saved(manager):
         manager.server.mails.clear()
         desk.open(f"/meeting/codes?name={manager.name}")
         desk.press("Replace", {"misdirected": "Ann"})
-        eventually(lambda: manager.server.mails, "the new codes")
+        eventually(manager.mails, "the new codes")
         for reader, notice in (notices | manager.mails()).items():
             assert manager.cast(notice, HAL), reader
         assert list(manager.mails()) == ["ann"]
