@@ -147,7 +147,7 @@ def type_in_proxy_form(desk: Officer, member: str, holder: str, choices: tuple[s
 def accept_proxy_forms(desk: Officer) -> None:
     """Accept the forms of `general` that wait."""
     desk.open("/meeting/requests?name=general")
-    desk.press("Accept the ticked requests")
+    desk.press("Accept")
 
 
 def begin_meeting(user: User) -> None:
