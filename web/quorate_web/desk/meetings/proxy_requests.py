@@ -148,8 +148,8 @@ def parse_acceptances(form: Form, requests: Mapping[int, Request]) -> list[Accep
 
 def _chosen_rows(form: Form) -> dict[str, str]:
     """Return the names of the rows that the pressed button accepts, by the member's number."""
-    rows = form.values("clear" if form.is_set("all") else "accept")[:MAX_DECIDED_AT_ONCE]
-    return {row.partition("-")[0]: row for row in rows}
+    rows = form.values("accept") or form.values("clear")  # "Accept all" names no row
+    return {row.partition("-")[0]: row for row in rows[:MAX_DECIDED_AT_ONCE]}
 
 
 @desk_page
