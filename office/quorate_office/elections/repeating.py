@@ -102,9 +102,8 @@ def hold_again(client: Client, folder: Path, vote: Vote) -> Repeat:
     repeat = _draft_repeat(client, folder, first)
     if not repeat.is_announced and look_up(client, first.name, removed=True).is_annulled:
         kind = SourceKind.FILE if repeat.file else SourceKind.DRAFT
-        carry_declarations(
-            folder, first.name, Source(kind, repeat.file or repeat.name), repeat.name
-        )
+        source = Source(kind, repeat.file or repeat.name)
+        carry_declarations(folder, first.name, first.identity, source, repeat.name)
     return repeat
 
 

@@ -255,7 +255,9 @@ def _joined(whole: WrittenElection, parts: Sequence[WrittenElection]) -> Written
     return replace(whole, definition=parts[0].definition, parts=())
 
 
-def carry_declarations(folder: Path, annulled: str, repeat: Source, name: str) -> None:
+def carry_declarations(
+    folder: Path, annulled: str, identity: bytes, repeat: Source, name: str
+) -> None:
     """Move an annulled election's call to its repeat, if the call has declarations."""
 
     def carry() -> None:
@@ -268,9 +270,18 @@ def carry_declarations(folder: Path, annulled: str, repeat: Source, name: str) -
                     and not records.call(repeat)
                 ):
                     records.put_call(call._replace(source=repeat, election=name))
+                    _keep_groups(records, call, records.outcomes(annulled, identity))
 
     if find_call(folder, annulled):
         retrying(carry)
+
+
+def _keep_groups(records: Records, call: Call, outcomes: Sequence[DeclaredOutcome]) -> None:
+    """Give each office the groups of its outcome. A repeat lacks the groups that had no ballot."""
+    opened = {outcome.declaration.question: outcome.declaration for outcome in outcomes}
+    for declared in records.declared(call).values():
+        if declaration := opened.get(declared.declaration.question):
+            records.put_declared(call, declared._replace(declaration=declaration))
 
 
 def keep_outcomes(folder: Path, opening: Opening, identity: bytes) -> None:

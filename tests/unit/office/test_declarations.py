@@ -298,7 +298,7 @@ def test_copied_question_gets_a_free_id_if_another_has_taken_its_own(club):
 @pytest.mark.parametrize("is_annulled", [True, False])
 def test_repeat_takes_over_the_declarations_of_an_annulled_election(club, monkeypatch, is_annulled):
     club.declare()
-    first = Mock(is_annulled=is_annulled)
+    first = Mock(is_annulled=is_annulled, identity=b"first")
     first.name = "board"
     monkeypatch.setattr(repeating, "look_up", Mock(return_value=first))
     monkeypatch.setattr(repeating, "_draft_repeat", Mock(return_value=repeating.Repeat("again")))
@@ -307,6 +307,21 @@ def test_repeat_takes_over_the_declarations_of_an_annulled_election(club, monkey
     opening = declarations.plan_opening(club.folder, source, draft_of(CHAIR))
     declared = [outcome.declaration.text for outcome in opening.outcomes]
     assert declared == ([TREASURER.text] if is_annulled else [])
+
+
+def test_office_for_everybody_keeps_its_groups_in_the_repeat_of_one_district(club, monkeypatch):
+    north = draft_of(CHAIR, groups=("north",))
+    club.draft = set_of(north, draft_of(TREASURER))
+    club.declare()
+    declarations.keep_outcomes(club.folder, club.opening(), b"first")
+    first = Mock(is_annulled=True, identity=b"first")
+    first.name = "board"
+    monkeypatch.setattr(repeating, "look_up", Mock(return_value=first))
+    monkeypatch.setattr(repeating, "_draft_repeat", Mock(return_value=repeating.Repeat("again")))
+    repeating.hold_again(club.client, club.folder, Mock(with_siblings=first))
+    opening = declarations.plan_opening(club.folder, Source(SourceKind.DRAFT, "again"), north)
+    [outcome] = opening.outcomes
+    assert tuple(outcome.declaration.groups) == BOTH
 
 
 def test_district_without_a_ballot_is_told_by_mail(club):
