@@ -115,12 +115,9 @@ def with_declared_questions(
     is_unweighted = all(question.weighted is False for question in asked)
     for declaration in declarations:
         question = Question.from_json(json.loads(declaration.question))
-        # A file's questions get their ids from their order, so another may have taken this one.
-        taken_ids = {other.id for part in part_of.values() for other in part.questions}
-        ids = chain([question.id], (f"q{number}" for number in count(1)))
-        free_id = next(question_id for question_id in ids if question_id not in taken_ids)
+        others = [other for part in part_of.values() for other in part.questions]
         # The cluster never got its candidates' photos and long statements.
-        question = replace(question, id=free_id, details=())
+        question = replace(_with_free_id(question, others), details=())
         if is_unweighted and question.weighted is None and not parts[0].weighted:
             question = replace(question, weighted=False)
 
@@ -147,6 +144,14 @@ def fitting(description: str, declared: Sequence[Declared]) -> list[Declared]:
     return stated
 
 
+def _with_free_id(question: Question, others: Iterable[Question]) -> Question:
+    """Return a question with an id of its own. Ids follow the order, so another may have its id."""
+    taken_ids = {other.id for other in others}
+    ids = chain([question.id], (f"q{number}" for number in count(1)))
+    free_id = next(question_id for question_id in ids if question_id not in taken_ids)
+    return replace(question, id=free_id)
+
+
 def with_question(draft: VoteDraft, declared: Declared) -> VoteDraft:
     """Return the draft of a meeting's vote with a declared question back in its place."""
     former = VoteDraft.read(declared.former_vote.encode())
@@ -159,7 +164,7 @@ def with_question(draft: VoteDraft, declared: Declared) -> VoteDraft:
         )
     questions = list(draft.questions)
     if question not in questions:  # an interruption may have left it on the agenda
-        questions.insert(place, question)
+        questions.insert(place, _with_free_id(question, questions))
     return replace(draft, questions=tuple(questions))
 
 

@@ -33,6 +33,7 @@ from quorate_office.nominations.records import (
 )
 from quorate_office.roll.directory import Member
 from quorate_office.store.database import Store
+from quorate_record.meetings import VoteDraft
 
 DEADLINE = datetime(2030, 1, 1, tzinfo=UTC)
 EARLIER = DEADLINE - timedelta(hours=1)
@@ -439,3 +440,12 @@ def test_early_close_keeps_the_first_deadline_and_must_be_told(club):
     [step] = club.records.steps(CALL)
     assert (step.kind, step.deadline_us) == (StepKind.CLOSED, DEADLINE_US)
     assert Ending(club.live()).is_early
+
+
+def test_question_returns_to_a_meetings_vote_although_another_has_taken_its_id():
+    former = VoteDraft("Board", (CHAIR, TREASURER))
+    declared = Mock(key="agm-1/q1", former_vote=former.written.decode())
+    edited = replace(former, questions=(replace(TREASURER, id="q1"),))
+    draft = declarations.with_question(edited, declared)
+    assert [question.text for question in draft.questions] == [CHAIR.text, TREASURER.text]
+    assert len({question.id for question in draft.questions}) == 2
