@@ -238,7 +238,7 @@ def test_members_who_race_their_holders_count_once_through_a_kill_and_a_restore(
         assert restored.get_meeting("agm", numbers=True) == before
         assert restored.cast_vote(vote, NO, by=keys[1]).outcome == CastBallotOutcome.ALREADY_CAST
         [noted] = restored.list_restores()
-        assert settle(restored, noted.restore_time.ToMicroseconds())
+        assert settle(restored, tmp_path, noted.restore_time.ToMicroseconds())
         assert counts(restored, vote)["counts"] == [*expected, 0]
         assert restored.check_in("agm", keys[2], present=False)
         assert restored.give_proxy("agm", 2, 3, holder_code=CODES[3]).derived

@@ -10,12 +10,14 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import NamedTuple
 
-from quorate_client import ActionResult, Client
+from quorate_client import ActionResult, Client, LocalError
 from quorate_office.elections.repeating import Repeat, find_repeat, is_stranded
 from quorate_office.mail import Request
 from quorate_office.mail.audience import require_restored
 from quorate_office.mail.queue import Kind, MailQueue, State
+from quorate_office.results.code_count import keep_backup_time
 from quorate_office.sealed.restored import REASON
+from quorate_office.store.database import Store
 from quorate_office.votes.lookup import as_votes, read_sealed
 from quorate_office.votes.steps import for_each_part, require_whole
 from quorate_office.votes.vote import Vote
@@ -100,8 +102,13 @@ def read_aftermath(client: Client, folder: Path, *, limit: int) -> Aftermath | N
     return Aftermath(restores, on_hold, affected, more_affected=len(elections) - len(affected))
 
 
-def settle(client: Client, restored_us: int, *, action_id: bytes | None = None) -> ActionResult:
+def settle(
+    client: Client, folder: Path, restored_us: int, *, action_id: bytes | None = None
+) -> ActionResult:
     """State that the restore with this `restore_time`, and any before it, are dealt with."""
+    # If the store cannot be written, its results only say that they have no count.
+    with suppress(LocalError), Store(folder, create=False) as store:
+        keep_backup_time(client, store)
     return client.submit_action("restore-done", {"restored": restored_us}, act_id=action_id)
 
 

@@ -34,6 +34,8 @@ from quorate_office.roll.electorates.sets import find_electorate, whole_electora
 from quorate_office.roll.roll_copy import in_pages
 from quorate_office.store.database import Store
 from quorate_office.store.locks import retrying
+from quorate_office.store.schema.electorates import CODE_COUNTS
+from quorate_office.store.schema.invitations import CODE_LOGS
 from quorate_office.votes.cluster_id import cluster_id
 from quorate_proto.signing.electorate import OWN_KEYS
 from quorate_proto.v1.election_pb2 import Election
@@ -214,7 +216,26 @@ def may_be_cut_short(client: Client, election: Election, cluster: str, backup_us
         return False
     # A restore does not mark a vote that opens after it, though its codes may be older.
     may_open_later = election.meeting or (election.HasField("open_time") and not election.sealed)
-    return bool(may_open_later) and cluster_id(client) != cluster
+    if not may_open_later or cluster_id(client) == cluster:
+        return False
+    return _restored_to_us(client) < election.end_time.ToMicroseconds()
+
+
+def keep_backup_time(client: Client, store: Store) -> None:
+    """Give the counts from before a restore its backup's time, which the cluster will forget.
+
+    A shared store comes back with the cluster, so no backup of the folder has given them one.
+    """
+    values = (_restored_to_us(client), cluster_id(client))
+    for table in (CODE_COUNTS, CODE_LOGS):
+        sql = f"UPDATE {table.name} SET backup_us = ? WHERE NOT backup_us AND cluster != ?"  # noqa: S608
+        store.query(sql, values)
+
+
+def _restored_to_us(client: Client) -> int:
+    """Return the earliest time to which a restore that is not dealt with went back, or 0."""
+    times = [restore.data_time.ToMicroseconds() for restore in client.list_restores()]
+    return min(times, default=0)
 
 
 def _read_rows(store: Store, election: Election, start: _Start) -> list[_Row]:

@@ -9,9 +9,10 @@ from quorate_client.acting import acting_for
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES
 from quorate_counting.publishing.code_count import NoCount, Way
 from quorate_office.accounts.disclosures import record_disclosure
+from quorate_office.elections import restores
 from quorate_office.results import code_count
 from quorate_office.roll.credentials import codes_in
-from quorate_proto.v1.election_pb2 import Election
+from quorate_proto.v1.election_pb2 import Election, Restore
 
 ELECTORATE = b"e" * 16
 
@@ -21,6 +22,7 @@ def client(monkeypatch):
     """Its election ends in an hour."""
     monkeypatch.setattr(code_count, "cluster_id", Mock(return_value="first"))
     client = Mock()
+    client.list_restores.return_value = []
     end_time = {"seconds": int(time.time()) + 3600}
     client.get_election.return_value = Election(electorate=ELECTORATE, end_time=end_time)
     client.get_election_details.return_value.definition.codes = ELECTION_CODES
@@ -89,3 +91,19 @@ def test_vote_that_ended_before_the_backup_keeps_its_count_after_a_restore(clien
     assert total(client, codes) == NoCount.RESTORED
     codes.store.query("UPDATE code_counts SET backup_us = ?", (election.end_time.ToMicroseconds(),))
     assert total(client, codes) == 2
+
+
+@pytest.mark.parametrize(("seconds_after_end", "expected"), [(0, 2), (-1, NoCount.RESTORED)])
+def test_store_that_came_back_with_the_cluster_has_the_time_of_its_backup(
+    client, codes, seconds_after_end, expected
+):
+    election = client.get_election.return_value
+    election.open_time.SetInParent()
+    code_count.cluster_id.return_value = "restored"
+    data_time = {"seconds": election.end_time.seconds + seconds_after_end}
+    client.list_restores.return_value = [Restore(data_time=data_time)]
+    assert total(client, codes) == expected
+
+    restores.settle(client, codes.path.parent, restored_us=1)
+    client.list_restores.return_value = []
+    assert total(client, codes) == expected

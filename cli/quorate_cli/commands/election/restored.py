@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 from datetime import UTC
+from pathlib import Path
 from typing import Annotated
 
 import typer
@@ -43,7 +44,7 @@ def restored_(
             confirm(question, yes=yes)
             restored_us = open_restores[-1].restore_time.ToMicroseconds()
             with interrupt_hint(["election", "restored", *settings.flags()]):
-                require_done(restores.settle(client, restored_us))
+                require_done(restores.settle(client, Path(), restored_us))
             open_restores = client.list_restores()
         elections = restores.affected_by(client, open_restores)
 

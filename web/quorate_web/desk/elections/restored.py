@@ -85,7 +85,10 @@ async def settle(ctx: DeskContext) -> Response:
         restored_us = restore.restore_time.ToMicroseconds()
         if str(restored_us) == ctx.form.value("restored"):
             settle_restore = partial(
-                restores.settle, restored_us=restored_us, action_id=ctx.action_id
+                restores.settle,
+                folder=ctx.desk.folder,
+                restored_us=restored_us,
+                action_id=ctx.action_id,
             )
             result = await ctx.desk.run(settle_restore)
             return ctx.after_action(result, lambda: redirect("/"))
