@@ -333,7 +333,7 @@ def _conduct_of(section, minutes):
 
 def _section_on(vote, minutes):
     """Return the HTML that the minutes have about one vote."""
-    parts = re.split(r'(?=<li><bdi>|<h3 id="vote-)', minutes)
+    parts = re.split(r'(?=<li><bdi>|<h3 id="vote-|<h2 )', minutes)
     title = f"<bdi>{vote.id}</bdi>"
     # Below its heading, a motion also quotes its amendments.
     return "".join(part for part in parts if title in part.partition("</h3>")[0])
