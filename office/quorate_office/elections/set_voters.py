@@ -53,7 +53,7 @@ def _state_of(election: Election, part: Electorate, entry: Voter) -> BallotState
         return "paper"
     if part.is_blocked(entry):
         return "blocked"
-    voted = part.voted()
+    voted = part.voted(only=[entry.name])
     if voted is None:
         return "hidden"
     return "voted" if entry.name in voted else "waiting"

@@ -7,7 +7,7 @@ lacks, and the voters who have left the member list.
 
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from typing import Literal
+from typing import Literal, NamedTuple
 
 from quorate_client import Client
 from quorate_office.elections.corrections import require_electorate
@@ -19,6 +19,10 @@ from quorate_office.roll.electorates.sets import electorate_of
 from quorate_office.votes.vote import Vote
 from quorate_proto.signing.electorate import OWN_KEYS
 from quorate_proto.v1.roll_pb2 import Voter
+
+MAX_UNASKED_MEMBERS = 2000
+"""The most members whom a page reads only because it was opened. They take about 0.1 s."""
+_ABRIDGED_LENGTH = 50
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,14 +60,32 @@ class Person:
         return "voted" if self.has_voted else "waiting"
 
 
-def search_people(client: Client, codes: CodeList, vote: Vote, text: str = "") -> list[Person]:
+class Matches(NamedTuple):
+    """The result of a search. If it `is_abridged`, it has only the first of very many people."""
+
+    people: list[Person]
+    is_abridged: bool
+
+
+def search_people(
+    client: Client, codes: CodeList, vote: Vote, text: str = "", *, may_abridge: bool = False
+) -> Matches:
     """Return the voters and the missing members who match `text`, or all of them."""
     electorate = require_electorate(client, codes, vote)
     directory = Directory(client, codes)
-    members = directory.search(text).members
-    people = _current_members(members) | _former_members(directory, text)
-    logins = list(people) if text else None
-    return _join_electorate(vote, electorate, people, members, logins)
+    # Anybody can be added to named voters, but only a search offers that.
+    own_groups = () if electorate.rules.is_named else electorate.rules.groups
+    groups = None if text else own_groups
+
+    members, total = directory.search(text, groups=groups, limit=_ABRIDGED_LENGTH)
+    is_abridged = may_abridge and total > MAX_UNASKED_MEMBERS
+    if total > len(members) and not is_abridged:
+        members = directory.search(text, groups=groups).members
+    people = _current_members(members)
+    if not is_abridged:
+        people |= _former_members(directory, text)
+    logins = list(people) if text or is_abridged else None
+    return Matches(_join_electorate(vote, electorate, people, members, logins), is_abridged)
 
 
 def find_person(client: Client, codes: CodeList, vote: Vote, login: str) -> Person | None:
@@ -110,22 +132,25 @@ def _join_electorate(
     """Add the entries of `logins` (None: all), and drop those who neither vote nor should."""
     entries = {entry.name: entry for entry in electorate.entries(logins) if entry.salt}
     people = dict(people)
-    for login in entries.keys() - people.keys():
-        display_name = entries[login].display_name or login
-        people[login] = Person(login, display_name, email="", is_member=False)
+    directory = Directory(electorate.client, electorate.codes)
+    for login in sorted(entries.keys() - people.keys()):  # such as those who have changed groups
+        if member := directory.get(login):
+            people |= _current_members([member])
+        else:
+            display_name = entries[login].display_name or login
+            people[login] = Person(login, display_name, email="", is_member=False)
 
     rules = electorate.rules
     in_groups = {member.login_id for member in members if rules.allows_group(member.group)}
-    if rules.is_named and logins is None:  # anybody can be added, but only a search offers that
-        in_groups = set[str]()
-    voted_online = electorate.voted()
-    ballots_left = electorate.ballots_left() or {}
+    voted_online = electorate.voted(only=logins)
+    ballots_left = electorate.ballots_left(logins) or {}
     marked = (
         frozenset[str]() if vote.meeting else marked_for_paper(electorate.client, vote.standing)
     )
     # A member of a set can have some ballots, and lack those of their present group.
     is_set = len(electorate.parts) > 1
-    lacks_ballot = {member.login_id for member in electorate.missing()} if is_set else set[str]()
+    missing = electorate.missing(None if logins is None else members) if is_set else []
+    lacks_ballot = {member.login_id for member in missing}
 
     joined = list[Person]()
     for login, person in people.items():

@@ -36,6 +36,7 @@ from quorate_office.meetings.proxy_requests import forget_holder
 from quorate_office.nominations.records import forget_nominee
 from quorate_office.roll.cards import leave_meetings
 from quorate_office.roll.credentials import lock_code_list, open_codes
+from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.members import remove_member
 from quorate_office.store.locks import is_shared
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, name_key, tidy
@@ -211,6 +212,17 @@ class Eraser:
         if skip_mentions:
             return _describe(survey, ())
         return _describe(survey, self._remnants_in_files(survey, skip=survey.own_files.files))
+
+    def outline(self, member: Member, directory: Directory) -> Erasure:
+        """Return the part of a member's `plan` that needs neither the files nor the whole roll."""
+        nodes = self._client.plan_erasure(member.login_id, skip_mentions=True)
+        traces = Traces(member.login_id, names={member.login_id: None})
+        traces.note(member.display_name, number=nodes.number)
+        similar = [person.voter for person in directory.similar(member.display_name)]
+        nodes.mentions.extend(_find_namesakes(filter(None, similar), traces))
+        no_files = OwnFiles({}, (), set(), traces, keeps_number=False)
+        no_files.has_code_list = directory.codes.get(member.login_id) is not None
+        return _describe(_Survey(nodes, no_files, traces), ())
 
     def erase(self, login: str, *, wait_s: float | None = TIMEOUT_S) -> Erasure:
         """Erase a person, and wait up to `wait_s` for the nodes to clean their disks.

@@ -22,7 +22,7 @@ from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.electorates.announced import Electorate
 from quorate_office.roll.electorates.sets import SetElectorate, find_electorate
 from quorate_office.roll.electorates.upkeep import replace_misdirected
-from quorate_office.roll.roll_copy import PAGE_SIZE, in_pages
+from quorate_office.roll.roll_copy import in_pages
 from quorate_proto.signing.electorate import GUEST, OWN_KEYS
 
 LOOK_EVERY_S = 0.05
@@ -155,11 +155,7 @@ class _ElectorateBook(AddressBook):
         self._changed_numbers |= numbers
 
     def voted(self, only: Only = None) -> frozenset[str] | None:
-        electorate = self._electorate
-        if only is None or len(only) > PAGE_SIZE:
-            return electorate.voted()
-        entries = self._client.list_entries(electorate.id, names=only, voted_in=electorate.name)
-        return frozenset(entry.name for entry in entries)
+        return self._electorate.voted(only=only)
 
     def skipped(self, excluded: Collection[str], only: Only = None) -> Mapping[str, Sequence[str]]:
         del only  # `letters` has already collected those among them who lack a code
@@ -255,10 +251,6 @@ class _SetBook(_ElectorateBook):
         if only is not None:
             lacking.intersection_update(only)
         return frozenset(lacking - {entry.name for entry in self._electorate.entries(lacking)})
-
-    def voted(self, only: Only = None) -> frozenset[str] | None:
-        del only  # the others do no harm
-        return self._electorate.voted()
 
     def _note_changed(self, electorate_id: bytes, numbers: set[int]) -> None:
         """Note all entries of these members, since a letter has the number of just one."""

@@ -486,10 +486,11 @@ def _people(poll: Poll, entries: Iterable[Voter]) -> list[Person]:
     holder_of = proxy_holders(poll)
     holders = _entries(poll, (holder_of.get(entry.number, 0) for entry in unerased))
     holder_names = {holder.number: holder.display_name or holder.name for holder in holders}
+    letters = poll.codes.get_all([entry.name for entry in unerased])
 
     people: list[Person] = []
     for entry in unerased:
-        listed = poll.codes.get(entry.name)
+        listed = letters.get(entry.name)
         listed_name = listed.display_name if listed else ""
         ballot = entry.number
         weight = entry.weight or 1

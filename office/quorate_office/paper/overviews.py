@@ -1,8 +1,9 @@
 """The queries behind the desk's pages for printing, marking and counting. They change nothing."""
 
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import dataclass
+from functools import lru_cache
 
 from quorate_client import ActionOutcome
 from quorate_common.messages import Message
@@ -14,7 +15,8 @@ from quorate_office.paper import counting, marking, printing, typed
 from quorate_office.paper.counting import Summary
 from quorate_office.paper.marking import Marked, Person
 from quorate_office.paper.poll import Poll
-from quorate_office.roll.languages import has_languages
+
+_CACHED_POLLS = 16
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -26,28 +28,59 @@ class PrintOverview:
         without_mail: how many members no e-mail reaches.
         holders: each weight with its number of members, the lowest weight first.
         rare_weights: the weights that would show the tellers whose paper it is.
-        has_languages: whether any member has a language of their own.
+        printed_weights: by a ballot's name, its members' weights, if its papers show them.
     """
 
-    poll: Poll
     members: int
     without_mail: int
     holders: Sequence[tuple[int, int]]
     rare_weights: Sequence[int]
-    has_languages: bool
+    printed_weights: Mapping[str, Sequence[int]]
 
 
 def read_print_overview(poll: Poll, mailer: Mailer) -> PrintOverview:
-    """Return who can get a ballot paper, in numbers."""
+    """Return who can get a ballot paper, in numbers.
+
+    Counting reads every entry, so the numbers are kept until something that they depend on changes.
+    """
+    ballots = tuple(
+        (
+            part.name,
+            part.uses_weights,
+            part.definition.roll_call,
+            part.entitled,
+            part.warns_of_exposure,
+            poll.client.get_roll_head(electorate=part.election.electorate).root,
+        )
+        for part in poll.counted_polls
+    )
+    code_list = (poll.codes.path.resolve(), poll.codes.rows.status.revision)
+    cached = _cache_slot((ballots, code_list, frozenset(mailer.missed(poll.name))))
+    if not cached:
+        cached.append(_count_for_printing(poll, mailer))
+    return cached[0]
+
+
+@lru_cache(_CACHED_POLLS)
+def _cache_slot(_: Hashable) -> list[PrintOverview]:
+    """Return the list that keeps an overview. The open store must be no part of the key."""
+    return []
+
+
+def _count_for_printing(poll: Poll, mailer: Mailer) -> PrintOverview:
     people = marking.everybody(poll)
+    printed_weights = dict[str, list[int]]()
+    for part, members in marking.by_part(poll, people):
+        weights = sorted({person.weight for person in members})
+        if len(weights) > 1 and not part.definition.roll_call:
+            printed_weights[part.name] = weights
     holders = Counter(person.weight for person in people)
     return PrintOverview(
-        poll=poll,
         members=len(people),
         without_mail=len(without_mail(poll, mailer, people)),
         holders=sorted(holders.items()),
         rare_weights=printing.rare_weights(poll, people),
-        has_languages=has_languages(poll.codes),
+        printed_weights=printed_weights,
     )
 
 

@@ -285,28 +285,38 @@ class Electorate:
             for entry in page:
                 yield entry, listed.get(entry.name) or _blank_letter(entry)
 
-    def missing(self) -> list[Member]:
-        """Return the members of its groups who have no entry, by display name."""
+    def missing(self, only: Collection[Member] | None = None) -> list[Member]:
+        """Return the members of its groups who have no entry, of all or `only` some, by name."""
         directory = Directory(self.client, self.codes)
+        numbers = None if only is None else [member.number for member in only if member.number]
         if self.is_meeting:
             entered = [entry.number for entry in self.entries()]
-            return directory.search(groups=self.rules.groups, without_numbers=entered).members
-        excluded = [directory.get(login) for login in self.client.who_is_excluded(self.name)]
-        members = [member for member in excluded if member is not None]
+            groups = self.rules.groups
+            return directory.search(groups=groups, numbers=numbers, without_numbers=entered).members
+        logins = set[str]()
+        for page in [[]] if numbers is None else in_pages(numbers):  # no numbers mean everybody
+            logins |= self.client.who_is_excluded(self.name, numbers=page)
+        members = filter(None, map(directory.get, logins))
         return sorted(members, key=lambda member: (member.display_name.casefold(), member.login_id))
 
-    def voted(self, vote: str = "") -> frozenset[str] | None:
-        """Return the login ids of those who have voted. In a meeting, `vote` names the vote.
+    def voted(self, vote: str = "", only: Collection[str] | None = None) -> frozenset[str] | None:
+        """Return the login ids, of all or `only` some, of those who have voted.
 
-        Returns None if the ballots are sealed, and officers do not see who has voted.
+        In a meeting, `vote` names the vote. Returns None if the ballots are sealed, and officers do
+        not see who has voted.
         """
         name = vote or self.name
         if not self.officers_see_voters and self.client.get_election(name).sealed:
             return None
-        return frozenset(entry.name for entry in self.client.list_entries(self.id, voted_in=name))
+        logins = set[str]()
+        for names in [None] if only is None else in_pages(only):
+            entries = self.client.list_entries(self.id, names=names, voted_in=name)
+            logins.update(entry.name for entry in entries)
+        return frozenset(logins)
 
-    def ballots_left(self) -> dict[str, list[str]] | None:
+    def ballots_left(self, only: Collection[str] | None = None) -> dict[str, list[str]] | None:
         """Return the parts that members who have begun have left. One ballot is cast at once."""
+        del only
         return {}
 
     def disputed(self, vote: str, entries: Iterable[Voter]) -> set[str]:

@@ -145,14 +145,15 @@ class SetElectorate(Electorate):
             letters += part.letters_of(entries_by_part[part.id])
         return sorted(letters, key=lambda letter: letter.name)
 
-    def missing(self) -> list[Member]:
-        """Return the members who lack a ballot of their group, by display name."""
+    def missing(self, only: Collection[Member] | None = None) -> list[Member]:
+        """Return the members who lack a ballot of their group, of all or `only` some, by name."""
         directory = Directory(self.client, self.codes)
+        logins = None if only is None else [member.login_id for member in only]
         members = dict[str, Member]()
         for part in self.parts:
-            candidates = part.missing()
+            candidates = part.missing(only)
             if self.client.get_election(part.name).corrections.rekeyed:
-                blocked = (entry.name for entry in part.entries() if part.is_blocked(entry))
+                blocked = (entry.name for entry in part.entries(logins) if part.is_blocked(entry))
                 candidates += filter(None, map(directory.get, blocked))
             for member in candidates:
                 if part.rules.allows_group(member.group):
@@ -161,20 +162,20 @@ class SetElectorate(Electorate):
             members.values(), key=lambda member: (member.display_name.casefold(), member.login_id)
         )
 
-    def voted(self, vote: str = "") -> frozenset[str] | None:
+    def voted(self, vote: str = "", only: Collection[str] | None = None) -> frozenset[str] | None:
         """Return the login ids of those who have cast all their ballots, if officers may know."""
         del vote  # only a meeting has votes
-        left = self.ballots_left()
+        left = self.ballots_left(only)
         return None if left is None else frozenset(login for login in left if not left[login])
 
-    def ballots_left(self) -> dict[str, list[str]] | None:
+    def ballots_left(self, only: Collection[str] | None = None) -> dict[str, list[str]] | None:
         """Return the names of the parts that each member has left, if they have cast any ballot.
 
         Returns None if officers may not know.
         """
         voted_by_part = dict[bytes, frozenset[str]]()
         for part in self.parts:
-            voted = part.voted()
+            voted = part.voted(only=only)
             if voted is None:
                 return None
             voted_by_part[part.id] = voted
@@ -193,7 +194,8 @@ class SetElectorate(Electorate):
 
     def lacks_ballot(self, login: str) -> bool:
         """Return whether a member lacks any ballot of their group."""
-        return any(member.login_id == login for member in self.missing())
+        member = Directory(self.client, self.codes).get(login)
+        return member is not None and bool(self.missing([member]))
 
     def other_ballots(self, login: str) -> OtherBallots:
         """Return what has become of a member's ballots in the parts of other groups."""

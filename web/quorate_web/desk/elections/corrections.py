@@ -62,6 +62,8 @@ class VotersPage(Page):
     """The number of people on each tab."""
     sees_voters: bool
     """Whether officers see who has voted."""
+    is_abridged: bool
+    """Whether it has only the first of very many people, so that the counts say nothing."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -97,10 +99,13 @@ async def voters(ctx: DeskContext) -> Response:
     name = ctx.query("name")
     search = ctx.query("q").strip()
     status = await find_status(ctx, name)
-    people = await ctx.desk.run(
-        lambda client: search_people(client, ctx.desk.codes(), status.vote, search)
+    asks_for_list = bool(ctx.query("show") or ctx.query("page"))
+    people, is_abridged = await ctx.desk.run(
+        lambda client: search_people(
+            client, ctx.desk.codes(), status.vote, search, may_abridge=not asks_for_list
+        )
     )
-    if ctx.query("one") and search and (match := _only_match(people, search)):
+    if ctx.query("one") and search and not is_abridged and (match := _only_match(people, search)):
         return redirect("/election/member", name=name, member=match.login_id)
     if "extend" not in status.allowed:  # a member who joined after the end was not forgotten
         people = [person for person in people if person.entry]
@@ -114,6 +119,7 @@ async def voters(ctx: DeskContext) -> Response:
         total=len(people),
         counts={tab: len(rows) for tab, rows in tabs.items()},
         sees_voters=any(person.has_voted is not None for person in people),
+        is_abridged=is_abridged,
     )
     return ctx.render_page(page)
 

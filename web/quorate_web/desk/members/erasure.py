@@ -9,8 +9,10 @@ from starlette.responses import Response
 
 from quorate_client import Client, NotFound
 from quorate_office.committees import register
+from quorate_office.elections.voters import MAX_UNASKED_MEMBERS
 from quorate_office.erasure import Eraser, Erasure, ErasureIncomplete, ErasureRefused
 from quorate_office.roll.codes_file import Letter
+from quorate_office.roll.directory import Directory
 from quorate_office.roll.members import RollRefused
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.long_history import reads_all
@@ -47,6 +49,8 @@ class ErasurePage(Page):
     is_done: bool
     is_searched: bool
     """Whether `erasure.remains` has the texts and files that mention the person."""
+    is_outline: bool
+    """Whether the desk's own files were not read either, so that `erasure.files` is empty."""
     short_path: Callable[[Path | str], str]
     """Returns a file's path relative to the desk's folder, if the file is in it."""
 
@@ -61,6 +65,9 @@ async def former(ctx: DeskContext) -> Response:
 async def ask(ctx: DeskContext) -> Response:
     """Show what erasing a person would do, and ask for confirmation."""
     name = ctx.query("name")
+    outline = await ctx.desk.members(partial(_outline_if_long, ctx, name))
+    if outline is not None:
+        return _render_erasure(ctx, outline, is_done=False, is_searched=False, is_outline=True)
     try:
         login = await ctx.desk.run(lambda client: _eraser(ctx.desk, client).find(name))
     except NotFound:
@@ -97,6 +104,14 @@ def _eraser(desk: DeskSite, client: Client) -> Eraser:
     return Eraser(client, [desk.folder], [desk.codes_file])
 
 
+def _outline_if_long(ctx: DeskContext, login: str, directory: Directory) -> Erasure | None:
+    """Return the outline of erasing a member, unless the page may read the whole member list."""
+    member = directory.get(login)
+    if member is None or reads_all(ctx, directory.counts().total, MAX_UNASKED_MEMBERS):
+        return None
+    return _eraser(ctx.desk, directory.client).outline(member, directory)
+
+
 async def _show_former(ctx: DeskContext, *errors: FieldError, typed_name: str = "") -> Response:
     letters = await ctx.desk.members(lambda directory: directory.former())
     page = FormerMembersPage(page=paginate(ctx, letters), typed_name=typed_name, errors=errors)
@@ -116,11 +131,20 @@ async def _show_plan(ctx: DeskContext, login: str) -> Response:
 
 
 def _render_erasure(
-    ctx: DeskContext, erasure: Erasure, *, is_done: bool, is_searched: bool
+    ctx: DeskContext,
+    erasure: Erasure,
+    *,
+    is_done: bool,
+    is_searched: bool,
+    is_outline: bool = False,
 ) -> Response:
     short_path = partial(_relative_path, ctx.desk.folder.resolve())
     page = ErasurePage(
-        erasure=erasure, is_done=is_done, is_searched=is_searched, short_path=short_path
+        erasure=erasure,
+        is_done=is_done,
+        is_searched=is_searched,
+        is_outline=is_outline,
+        short_path=short_path,
     )
     return ctx.render_page(page)
 

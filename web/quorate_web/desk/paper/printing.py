@@ -10,6 +10,7 @@ from quorate_office.organisation.settings import Organisation
 from quorate_office.paper import Poll, marking, printing
 from quorate_office.paper.marking import Person
 from quorate_office.paper.overviews import PrintOverview, read_print_overview, without_mail
+from quorate_office.roll.languages import has_languages
 from quorate_web.desk.documents import document_response
 from quorate_web.desk.mail.mail_state import mailer_for
 from quorate_web.desk.meetings.meeting_request import read_meeting
@@ -31,19 +32,24 @@ class PrintPage(PollPage):
     template = "desk/paper/print.html"
 
     overview: PrintOverview
+    has_languages: bool
+    """Whether any member has a language of their own."""
     default_language: str
 
 
 @desk_page
 async def page(ctx: DeskContext) -> Response:
     """Offer what can be printed."""
-    overview = await with_whole_poll(
-        ctx, lambda poll: read_print_overview(poll, mailer_for(ctx.desk))
-    )
-    language = ctx.desk.organisation.language
-    return ctx.render_page(
-        PrintPage(poll=overview.poll, overview=overview, default_language=language)
-    )
+
+    def read(poll: Poll) -> PrintPage:
+        return PrintPage(
+            poll=poll,
+            overview=read_print_overview(poll, mailer_for(ctx.desk)),
+            has_languages=has_languages(poll.codes),
+            default_language=ctx.desk.organisation.language,
+        )
+
+    return ctx.render_page(await with_whole_poll(ctx, read))
 
 
 def _choose_people(ctx: DeskContext, poll: Poll, everybody: list[Person]) -> list[Person]:
@@ -91,16 +97,10 @@ def _organisation(ctx: DeskContext) -> Organisation:
 
 def _papers(ctx: DeskContext, poll: Poll) -> list[tuple[Poll, int]]:
     """Return the ballot, and the weight to print, of each paper that the query asks for."""
-    everybody = marking.everybody(poll)
-    weights_by_ballot = dict[str, list[int]]()  # only where they differ, and so are printed
-    for part, members in marking.by_part(poll, everybody):
-        weights = sorted({person.weight for person in members})
-        if len(weights) > 1 and not part.definition.roll_call:
-            weights_by_ballot[part.name] = weights
-
+    weights_by_ballot = read_print_overview(poll, mailer_for(ctx.desk)).printed_weights
     papers = list[tuple[Poll, int]]()
     if ctx.query("who"):
-        people = _choose_people(ctx, poll, everybody)
+        people = _choose_people(ctx, poll, marking.everybody(poll))
         for own_ballots in marking.ballots_of(poll, people).values():
             for part, person in own_ballots:
                 shows_weight = part.name in weights_by_ballot

@@ -1,0 +1,133 @@
+"""The desk's pages that would read every member: they abridge a long list, or keep its counts."""
+
+from urllib.parse import urlencode
+
+import pytest
+
+from quorate_client import Client
+from quorate_office.elections import corrections, voters
+from quorate_office.mail import Mailer
+from quorate_office.paper import Poll, marking
+from quorate_office.paper.overviews import read_print_overview
+from quorate_office.roll import members
+from quorate_office.votes.lookup import look_up
+from support.clubs.districts import USUAL, Union
+from support.clubs.electorates import import_members
+from support.nodes.cluster import LocalCluster
+from support.pages.scriptless_officer import officer_at_desk
+
+pytestmark = [pytest.mark.cluster, pytest.mark.long, pytest.mark.extended]
+CROWD = [f"Zed Number{number:04}" for number in range(voters.MAX_UNASKED_MEMBERS)]
+ABRIDGED = "these are only its first members"
+
+
+@pytest.fixture(scope="module")
+def union(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("office")
+    with LocalCluster(folder / "cluster", nodes=1), Client(folder / "cluster") as client:
+        union = Union(client, folder)
+        union.enroll()
+        import_members(client, folder, CROWD, "South")
+        yield union
+
+
+@pytest.fixture(scope="module")
+def officer(union):
+    with officer_at_desk(union.folder) as officer:
+        yield officer
+
+
+@pytest.fixture(scope="module")
+def congress(union):
+    """A set in which Ada has cast one of her ballots, and Bo both."""
+    common, north, _ = union.announce("Congress", settings=f'{USUAL}\npaper = "2d"')
+    union.vote(common, "Ada")
+    union.vote(common, "Bo")
+    union.vote(north, "Bo")
+    return "Congress"
+
+
+def list_voters(officer, name, **query):
+    return officer.open(f"/election/voters?{urlencode({'name': name, **query})}")
+
+
+def test_long_list_of_voters_begins_like_the_whole_one(officer, congress):
+    first_rows = (
+        "Ada ada@example.org Has ballots left Bo bo@example.org Has voted "
+        "Cal cal@example.org Has not voted"
+    )
+    abridged = list_voters(officer, congress)
+    assert ABRIDGED in abridged
+    assert first_rows in abridged
+    assert "Everybody" not in abridged
+
+    whole = officer.follow("Open the whole list")
+    assert ABRIDGED not in whole
+    assert first_rows in whole
+    assert "Page 1 of 41" in whole
+
+
+def test_search_finds_the_last_voter_of_a_long_list(officer, congress):
+    text = list_voters(officer, congress, q=CROWD[-1])
+    assert "1 member matches" in text
+    assert ABRIDGED not in text
+
+
+def test_short_district_of_a_large_union_is_listed_whole(officer, congress):
+    text = list_voters(officer, f"{congress} (North)")
+    assert "Everybody 4" in text
+    assert ABRIDGED not in text
+
+
+def test_member_who_has_moved_lacks_a_ballot_in_an_abridged_list(union, congress):
+    members.edit_member(union.client, union.codes, "Di", group="South")
+    vote = look_up(union.client, congress)
+    people, is_abridged = voters.search_people(union.client, union.codes, vote, may_abridge=True)
+    assert is_abridged
+    assert [person.login_id for person in people if person.status == "missing"] == ["Di"]
+
+    north = look_up(union.client, f"{congress} (North)")
+    people, _ = voters.search_people(union.client, union.codes, north)
+    assert [person.email for person in people if person.login_id == "Di"] == ["di@example.org"]
+    members.edit_member(union.client, union.codes, "Di", group="North")
+
+
+def test_numbers_for_printing_are_counted_again_only_after_a_change(union, congress, monkeypatch):
+    readings = []
+    read_everybody = marking.everybody
+
+    def everybody(poll):
+        readings.append(poll.name)
+        return read_everybody(poll)
+
+    def numbers():
+        poll = Poll.whole(union.client, union.codes, congress)
+        overview = read_print_overview(poll, Mailer(union.folder))
+        return overview.members, overview.without_mail
+
+    monkeypatch.setattr(marking, "everybody", everybody)
+    size = len(CROWD) + 8
+    assert numbers() == numbers() == (size, 0)
+    assert len(readings) == 1
+
+    members.add_member(union.client, union.codes, "Zora", group="South")
+    assert numbers() == (size, 0)
+    corrections.admit(union.client, union.codes, look_up(union.client, congress), "Zora")
+    assert numbers() == (size + 1, 1)
+    members.edit_member(union.client, union.codes, "Zora", email="zora@example.org")
+    assert numbers() == (size + 1, 0)
+
+
+def test_member_of_a_long_list_is_erased_from_an_outline(union, officer):
+    for number in ("1", "2"):
+        details = {"group": "guests", "member_number": number, "namesake": True}
+        members.add_member(union.client, union.codes, "Uma Twin", **details)
+    outline = officer.open("/voter/erase?name=Uma Twin")
+    assert "in the desk's files" in outline
+    assert "Another member has the same name: Uma Twin (2)" in outline
+    assert "another officer's files" not in outline
+    assert "letters.csv" in officer.follow("Search")
+
+    officer.open("/voter/erase?name=Uma Twin")
+    assert "The name is erased" in officer.press("Erase this person", {"sure": "yes"})
+    assert union.codes.get("Uma Twin") is None
