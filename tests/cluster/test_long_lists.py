@@ -1,15 +1,20 @@
-"""The desk's pages that would read every member: they abridge a long list, or keep its counts."""
+"""Pages and changes that could read every member: they abridge, keep counts, or follow a log."""
 
+from contextlib import chdir
+from unittest.mock import Mock, patch
 from urllib.parse import urlencode
 
 import pytest
 
+from quorate_cli import program
 from quorate_client import Client
 from quorate_office.elections import corrections, voters
 from quorate_office.mail import Mailer
 from quorate_office.paper import Poll, marking
 from quorate_office.paper.overviews import read_print_overview
 from quorate_office.roll import members
+from quorate_office.roll.electorates.announced import Electorate
+from quorate_office.roll.electorates.sync_point import LogHead
 from quorate_office.votes.lookup import look_up
 from support.clubs.districts import USUAL, Union
 from support.clubs.electorates import import_members
@@ -92,6 +97,22 @@ def test_member_who_has_moved_lacks_a_ballot_in_an_abridged_list(union, congress
     members.edit_member(union.client, union.codes, "Di", group="North")
 
 
+def test_missing_members_are_found_without_asking_about_everybody_again(union, congress):
+    def missing():
+        vote = look_up(union.client, congress)
+        return [member.login_id for member in voters.missing_members(client, union.codes, vote)]
+
+    client = Mock(wraps=union.client)
+    assert missing() == []
+    client.who_is_excluded.reset_mock()
+
+    members.add_member(union.client, union.codes, "Yara", group="North", email="y@example.org")
+    assert missing() == ["Yara"]
+    members.edit_member(union.client, union.codes, "Yara", group="guests")
+    assert missing() == []
+    assert {len(call.kwargs["numbers"]) for call in client.who_is_excluded.mock_calls} == {1}
+
+
 def test_numbers_for_printing_are_counted_again_only_after_a_change(union, congress, monkeypatch):
     readings = []
     read_everybody = marking.everybody
@@ -131,3 +152,31 @@ def test_member_of_a_long_list_is_erased_from_an_outline(union, officer):
     officer.open("/voter/erase?name=Uma Twin")
     assert "The name is erased" in officer.press("Erase this person", {"sure": "yes"})
     assert union.codes.get("Uma Twin") is None
+
+
+def test_meeting_follows_single_changes_without_listing_its_members(union):
+    (union.folder / "agm.toml").write_text('name = "agm"\ngroups = ["North"]\n')
+    with chdir(union.folder):
+        assert program.run(["meeting", "create", "agm.toml"]) == 0
+    client = Mock(wraps=union.client)
+    hall = Electorate.of(client, union.codes, "agm")
+    hall.sync()
+    client.list_entries.reset_mock()
+
+    # The roll alone changes, as it does through an officer who cannot reach the meeting's folder.
+    with patch("quorate_office.roll.members.follow_roll"):
+        members.add_member(union.client, union.codes, "Xena", group="North")
+        members.edit_member(union.client, union.codes, "Ada", weight=3)
+        members.edit_member(union.client, union.codes, "Cal", group="guests")
+    assert hall.sync() == (["Xena"], [])
+    assert all(call.kwargs["names"] for call in client.list_entries.mock_calls)
+    weights = {entry.name: entry.weight or 1 for entry in hall.entries()}
+    assert weights == {"Ada": 3, "Bo": 1, "Di": 1, "Xena": 1}
+
+
+def test_log_that_took_another_course_has_no_changes_to_follow(union):
+    earlier = LogHead.read(union.client, b"", None)
+    members.edit_member(union.client, union.codes, "Bo", weight=2)
+    later = LogHead.read(union.client, b"", earlier)
+    assert [change["weight"] for change in later.changes_since(union.client, earlier)] == [2]
+    assert later.changes_since(union.client, earlier._replace(last_row=b"lost")) is None

@@ -5,12 +5,14 @@ can change afterwards. This module joins the two, so it also finds the members w
 lacks, and the voters who have left the member list.
 """
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Literal, NamedTuple
 
 from quorate_client import Client
 from quorate_office.elections.corrections import require_electorate
+from quorate_office.letters.recipients import Only
+from quorate_office.mail.marks import find_with_mark
 from quorate_office.mail.participation import marked_for_paper
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
@@ -103,9 +105,23 @@ def find_person(client: Client, codes: CodeList, vote: Vote, login: str) -> Pers
 
 
 def missing_members(client: Client, codes: CodeList, vote: Vote) -> list[Member]:
-    """Return the members of an election's groups who are not in its electorate."""
+    """Return the members of an election's groups who are not in its electorate, by name."""
     electorate = electorate_of(client, codes, vote)
-    return electorate.missing() if electorate else []
+    if electorate is None:
+        return []
+    directory = Directory(client, codes)
+
+    def members_of(logins: Iterable[str]) -> list[Member]:
+        return [member for member in map(directory.get, logins) if member is not None]
+
+    def find(only: Only) -> list[str]:
+        missing = electorate.missing(None if only is None else members_of(only))
+        return [member.login_id for member in missing]
+
+    # Nobody is missing once voting has ended, so a new end needs a new look at everybody.
+    scope = f"{electorate.id.hex()} {vote.ends.isoformat()} {directory.list}"
+    members = members_of(find_with_mark(directory.store, (vote.name, "missing"), scope, find))
+    return sorted(members, key=lambda member: (member.display_name.casefold(), member.login_id))
 
 
 def _current_members(members: Sequence[Member]) -> dict[str, Person]:

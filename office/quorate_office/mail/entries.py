@@ -5,7 +5,6 @@ entries get the mail, whatever has become of them on the roll. Their codes are d
 is written. The store keeps only their login ids, as a cached set of the module `marks`.
 """
 
-import json
 import time
 from collections.abc import Collection, Mapping, Sequence
 from math import inf
@@ -22,6 +21,7 @@ from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.electorates.announced import Electorate
 from quorate_office.roll.electorates.sets import SetElectorate, find_electorate
 from quorate_office.roll.electorates.upkeep import replace_misdirected
+from quorate_office.roll.log_rows import changes_in
 from quorate_office.roll.roll_copy import in_pages
 from quorate_proto.signing.electorate import GUEST, OWN_KEYS
 
@@ -143,7 +143,7 @@ class _ElectorateBook(AddressBook):
         try:
             for part_id, seen_rows in self._log_rows.items():
                 rows = self._client.get_roll_log(after=seen_rows, electorate=part_id)
-                self._note_changed(part_id, {change["number"] for change in _changes_in(rows)})
+                self._note_changed(part_id, {change["number"] for change in changes_in(rows)})
                 self._log_rows[part_id] += len(rows)
         except NotDone:  # then nobody can replace a code either
             self._next_look_at = time.monotonic() + _LOOK_AGAIN_S
@@ -223,7 +223,7 @@ class _ElectorateBook(AddressBook):
         login id is no longer known.
         """
         electorate_id = self._electorate.id
-        changes = _changes_in(self._client.get_roll_log(after=seen_rows, electorate=electorate_id))
+        changes = changes_in(self._client.get_roll_log(after=seen_rows, electorate=electorate_id))
         if any(change["act"] == "strike" for change in changes):
             return False
         logins: list[str] = []
@@ -245,9 +245,12 @@ class _SetBook(_ElectorateBook):
 
     def excluded(self, only: Only = None) -> frozenset[str]:
         """Return the members of the set's groups who have no ballot at all."""
+        numbers = self._roll_numbers(only)
+        if numbers is None:
+            return frozenset()
         lacking = set[str]()
         for part in self._electorate.parts:
-            lacking |= self._client.who_is_excluded(part.name)
+            lacking |= self._client.who_is_excluded(part.name, numbers=numbers)
         if only is not None:
             lacking.intersection_update(only)
         return frozenset(lacking - {entry.name for entry in self._electorate.entries(lacking)})
@@ -261,11 +264,6 @@ class _SetBook(_ElectorateBook):
     def _follow_log(self, mark: int, seen_rows: int) -> bool:
         del mark, seen_rows  # a mark has only the sum of the parts' rows
         return False
-
-
-def _changes_in(log_rows: Sequence[bytes]) -> list[dict[str, Any]]:
-    """Return the changes of entries that rows of an electorate's log record."""
-    return [change for row in log_rows for change in json.loads(row)["acts"]]
 
 
 def _not_in_electorate(excluded: Collection[str]) -> dict[str, Sequence[str]]:

@@ -1,12 +1,12 @@
 """The queries behind the desk's pages for printing, marking and counting. They change nothing."""
 
 from collections import Counter
-from collections.abc import Hashable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from functools import lru_cache
 
 from quorate_client import ActionOutcome
 from quorate_common.messages import Message
+from quorate_common.recent import Recent
 from quorate_counting.paper import offered
 from quorate_counting.questions import Question
 from quorate_office.mail import Mailer
@@ -15,8 +15,6 @@ from quorate_office.paper import counting, marking, printing, typed
 from quorate_office.paper.counting import Summary
 from quorate_office.paper.marking import Marked, Person
 from quorate_office.paper.poll import Poll
-
-_CACHED_POLLS = 16
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -38,6 +36,9 @@ class PrintOverview:
     printed_weights: Mapping[str, Sequence[int]]
 
 
+_print_overviews = Recent[PrintOverview](16)
+
+
 def read_print_overview(poll: Poll, mailer: Mailer) -> PrintOverview:
     """Return who can get a ballot paper, in numbers.
 
@@ -55,16 +56,8 @@ def read_print_overview(poll: Poll, mailer: Mailer) -> PrintOverview:
         for part in poll.counted_polls
     )
     code_list = (poll.codes.path.resolve(), poll.codes.rows.status.revision)
-    cached = _cache_slot((ballots, code_list, frozenset(mailer.missed(poll.name))))
-    if not cached:
-        cached.append(_count_for_printing(poll, mailer))
-    return cached[0]
-
-
-@lru_cache(_CACHED_POLLS)
-def _cache_slot(_: Hashable) -> list[PrintOverview]:
-    """Return the list that keeps an overview. The open store must be no part of the key."""
-    return []
+    key = (ballots, code_list, frozenset(mailer.missed(poll.name)))
+    return _print_overviews.get(key, lambda: _count_for_printing(poll, mailer))
 
 
 def _count_for_printing(poll: Poll, mailer: Mailer) -> PrintOverview:

@@ -11,11 +11,11 @@ Rule 4. A member of a set counts once, and counts as invited only if they are in
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from functools import lru_cache
 from itertools import product
 from typing import NamedTuple
 
 from quorate_client import Client, NotFound
+from quorate_common.recent import Recent
 from quorate_counting.publishing.desk_facts import Invitations
 from quorate_office.results.code_count import may_be_cut_short
 from quorate_office.roll import code_log
@@ -27,7 +27,7 @@ from quorate_office.votes.vote import Vote
 from quorate_proto.v1.election_pb2 import Election
 
 _SECOND_US = 1_000_000
-_CACHED_VOTES = 64
+_figures = Recent[Invitations | None](64)
 _RANKS = {channel: rank for rank, channel in enumerate(Channel)}
 """A code's *rank* is that of the surest channel by which it has gone out. Lower is better."""
 _NOT_SENT = len(_RANKS)
@@ -67,16 +67,7 @@ def count_invitations(
 
 def _count_once(store: Store, scope: _Scope) -> Invitations | None:
     """Keep the figures until anything changes, since a page asks every few seconds."""
-    cached = _cache_slot(scope)
-    if not cached:
-        cached.append(_count(store, scope))
-    return cached[0]
-
-
-@lru_cache(_CACHED_VOTES)
-def _cache_slot(_: _Scope) -> list[Invitations | None]:
-    """Return the list that keeps a scope's figures. The open store must be no part of the key."""
-    return []
+    return _figures.get(scope, lambda: _count(store, scope))
 
 
 def count_uninvited_among(

@@ -2,38 +2,47 @@
 
 import json
 from collections import Counter
+from collections.abc import Collection
 
 from quorate_client import AuditLog, Client, Meeting
 from quorate_client.api.meetings import FIRST_CARD
+from quorate_common.recent import Recent
 from quorate_counting.publishing.conduct import MemberChanges
 from quorate_proto.signing.electorate import GUEST
-from quorate_proto.signing.encoding import to_base64, to_json
-from quorate_proto.signing.roll import Add, Change, Reissue, Remove, parse_change
+from quorate_proto.signing.encoding import to_base64
+
+_counts = Recent[MemberChanges](16)
 
 
 def count_member_changes(client: Client, meeting: Meeting, log: AuditLog) -> MemberChanges:
     """Count new codes, and changes of members after the meeting began. Not cards or guests."""
     if not meeting.terms.has_electorate:
         return MemberChanges()
-    before_begin = _batches_before_begin(meeting, log)
-    counts = Counter[type]()
+    meeting_id = meeting.terms.meeting_id
+    before_begin = frozenset(_batches_before_begin(meeting, log))
+    key = (client.get_roll_head(electorate=meeting_id).root, before_begin)
+    return _counts.get(key, lambda: _count(client, meeting_id, before_begin))
+
+
+def _count(client: Client, meeting_id: bytes, before_begin: Collection[object]) -> MemberChanges:
+    counts = Counter[str]()
     removed = set[int]()
     guests = set[int]()
-    for batch in map(json.loads, client.get_roll_log(electorate=meeting.terms.meeting_id)):
-        for written in batch["acts"]:
-            change = parse_change(to_json(written))
-            if isinstance(change, Add) and change.group == GUEST:
-                guests.add(change.number)
-            # Any change of a removed member brings them back.
-            kind = Add if change.number in removed else type(change)
-            is_member = change.number < FIRST_CARD and change.number not in guests
-            if is_member and (isinstance(change, Reissue) or batch["seq"] not in before_begin):
+    for batch in map(json.loads, client.get_roll_log(electorate=meeting_id)):
+        for change in batch["acts"]:
+            act = change["act"]
+            number = change["number"]
+            if act == "add" and change["group"] == GUEST:
+                guests.add(number)
+            kind = "add" if number in removed else act  # any change brings a removed member back
+            is_member = number < FIRST_CARD and number not in guests
+            if is_member and (act == "reissue" or batch["seq"] not in before_begin):
                 counts[kind] += 1
-            if kind is Remove:
-                removed.add(change.number)
+            if kind == "strike":
+                removed.add(number)
             else:
-                removed.discard(change.number)
-    return MemberChanges(counts[Reissue], counts[Add], counts[Remove], counts[Change])
+                removed.discard(number)
+    return MemberChanges(counts["reissue"], counts["add"], counts["strike"], counts["change"])
 
 
 def _batches_before_begin(meeting: Meeting, log: AuditLog) -> set[object]:

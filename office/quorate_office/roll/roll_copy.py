@@ -25,6 +25,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from quorate_client import Client
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.entries import member_number_key
+from quorate_office.roll.log_rows import changes_in
 from quorate_office.roll.stored_codes import StoredCodes
 from quorate_proto.signing.codes import check_of_lookup, derive_lookup, derive_seeds
 from quorate_proto.signing.confusables import visual_form
@@ -222,9 +223,8 @@ class RollCopy:
             WHERE list = ? AND number"""
         numbers = {number for (number,) in self._store.query(sql, (self._list,))}
         if after is not None:
-            for row in map(json.loads, self._client.get_roll_log(after=after)):
-                changes = row.get("acts", [row])  # a row is a batch, or a single change
-                numbers.update(change["number"] for change in changes)
+            changes = changes_in(self._client.get_roll_log(after=after))
+            numbers.update(change["number"] for change in changes)
         for page in in_pages(numbers):
             sql = """SELECT login FROM json_each(?) CROSS JOIN members ON number = value
                 WHERE +list = ? AND voter IS NOT NULL"""

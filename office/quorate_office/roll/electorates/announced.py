@@ -25,7 +25,7 @@ from quorate_client import (
 )
 from quorate_client.api.meetings import card_details
 from quorate_client.errors import local_error
-from quorate_client.sealed.definition import added_voters, replay_roll
+from quorate_client.sealed.definition import replay_roll
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES
 from quorate_counting.display import quoted
 from quorate_office.roll import code_log
@@ -40,6 +40,7 @@ from quorate_office.roll.electorates.secret import (
     find_secret,
     require_secret,
 )
+from quorate_office.roll.electorates.sync_point import SyncPoint
 from quorate_office.roll.electorates.writing import (
     Candidate,
     EntryChange,
@@ -49,6 +50,7 @@ from quorate_office.roll.electorates.writing import (
     refusal,
     unusable_key,
 )
+from quorate_office.roll.log_rows import changes_in
 from quorate_office.roll.roll_copy import accepts, in_pages
 from quorate_office.roll.shares.units import weight_unit
 from quorate_office.store.schema.electorates import NOTE_MISDIRECTED
@@ -62,18 +64,6 @@ from quorate_record.formats.definition import needs_weights
 from quorate_record.meetings import card_name
 
 _DONE = PutRollBatchOutcome.DONE
-
-
-class _SyncState(NamedTuple):
-    """Everything that a meeting's `sync` depends on."""
-
-    roll_root: bytes
-    electorate_root: bytes
-    groups: Collection[str]
-
-
-_in_step = dict[bytes, _SyncState]()
-"""The state of each meeting's last complete `sync`. The check-in page calls that every second."""
 
 
 class Replaced(StrEnum):
@@ -459,31 +449,37 @@ class Electorate:
 
         During a secret vote, removals and new weights wait for the next call.
         """
-        state = _SyncState(
-            roll_root=self.client.get_roll_head().root,
-            electorate_root=self.client.get_roll_head(electorate=self.id).root,
-            groups=self.rules.groups,
-        )
-        if _in_step.get(self.id) == state:
-            return Synced([], [])
-        candidates = self.rules.candidates(self.client, self.codes)
-        wanted = {candidate.voter.number: candidate for candidate in candidates}
-        logged = code_log.with_code(code_log.read_issues(self.codes.store, self.id))
-        entries = {entry.number: entry for entry in self.entries()}
-        # A removal from the roll takes a member out of its meetings without this folder.
-        departed = logged.keys() - {code_log.member_id(entry.salt) for entry in entries.values()}
-        self._log((member, code_log.NO_CODE) for member in sorted(departed))
+        point = SyncPoint.read(self.client, self.id, self.rules.groups)
+        logins = point.changed_members(self.client, self.codes)
+        if logins is None:
+            candidates = self.rules.candidates(self.client, self.codes)
+        else:
+            candidates = candidates_among(self.client, self.codes, logins)
+        wanted = {
+            candidate.voter.number: candidate
+            for candidate in candidates
+            if self.rules.takes(candidate.voter)
+        }
+        entries = {entry.number: entry for entry in self.entries(logins) if entry.group != GUEST}
+        if logins is None:
+            self._log_departures(entries.values())
         new = [wanted[number] for number in sorted(wanted) if number not in entries]
 
         waiting = self._change_or_remove(entries, wanted)
         added = self._bring_back(new)
-        waiting += self.follow_keys()
+        waiting += self.follow_keys(logins)
         additions = self._add_all_possible(_except(new, [*waiting, *added]))
         added += additions.added
         waiting += additions.waiting
         if not waiting:
-            _in_step[self.id] = state
+            point.note_in_step()
         return Synced(added, waiting)
+
+    def _log_departures(self, entries: Iterable[Voter]) -> None:
+        """A removal from the roll takes a member out of its meetings without this folder."""
+        logged = code_log.with_code(code_log.read_issues(self.codes.store, self.id))
+        departed = logged.keys() - {code_log.member_id(entry.salt) for entry in entries}
+        self._log((member, code_log.NO_CODE) for member in sorted(departed))
 
     def _add_all_possible(self, candidates: list[Candidate]) -> Synced:
         """Add entries. One that the cluster refuses does not hold up the others."""
@@ -524,12 +520,13 @@ class Electorate:
         """Restore the entries of those who had left a meeting's groups, and return who is back."""
         if not self.is_meeting or not candidates:
             return []
-        ever_added = added_voters(self.client.get_roll_log(electorate=self.id))
+        logged = changes_in(self.client.get_roll_log(electorate=self.id))
+        additions = [change for change in logged if change["act"] == "add"]
+        kind_of = {addition["number"]: addition["group"] for addition in additions}
         changes = list[RollChange]()
         for voter, *_ in candidates:
-            if voter.number in ever_added:
-                group = ever_added[voter.number][0]
-                change = Change(voter.number, group, voter.weight or 1)
+            if voter.number in kind_of:
+                change = Change(voter.number, kind_of[voter.number], voter.weight or 1)
                 changes.append(RollChange(change, voter.name))
         returned = [change.name for change in self._submit(changes)]
         if returned and self.kind == ELECTION_CODES:
