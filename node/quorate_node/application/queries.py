@@ -546,6 +546,8 @@ def list_voters(state: Elections, selection: VoterSelection) -> Page[Voter]:
     """Return the selected voters, ordered by name."""
     if selection.is_page:
         roll = state.roll_of(selection.electorate).roll
+        if selection.guests and selection.electorate:
+            return roll.page_of_group(GUEST, selection.after, selection.size)
         return roll.page(selection.after, selection.size, selection.includes)
     voters = [voter for voter in _find_named(state, selection) if selection.includes(voter)]
     return Page(voters, "")

@@ -15,6 +15,7 @@ from typing import Any, NamedTuple, Self
 
 from quorate_client import Client
 from quorate_common import sample_members
+from quorate_common.recent import Recent
 from quorate_office.roll.accounts import account_key
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.credentials import CodeList
@@ -35,6 +36,7 @@ _MEMBER = "display_name, email, member_number, code_state, voter"
 _IN_LIST = "IN (SELECT value FROM json_each(?))"
 _BEFORE_UMLAUT = re.compile("(.*?[aou])e")
 """The start of a word up to its first possible umlaut: `mu` of `mueller`."""
+_counts_by_weight = Recent[list[tuple[str, int, int]]](4)
 
 
 def _sql_spelling_out_umlauts(expression: str) -> str:
@@ -157,7 +159,11 @@ class Directory:
     def _count_by_weight(self, selection: str) -> Counter[tuple[str, int]]:
         sql = f"""SELECT group_name, max(weight, 1), count(*) FROM members {selection}
             AND +list = ? AND voter IS NOT NULL GROUP BY 1, 2"""
-        rows = self.store.query(sql, (self.list,))
+        with self.store.reading():
+            # The checksums cover each voter's group, weight and number.
+            sql_of_key = "SELECT group_name, members, checksum FROM member_counts WHERE list = ?"
+            key = (self.codes.path, selection, *self.store.query(sql_of_key, (self.list,)))
+            rows = _counts_by_weight.get(key, lambda: self.store.query(sql, (self.list,)))
         return Counter({(group, weight): size for group, weight, size in rows})
 
     def search(  # noqa: PLR0913 - filters

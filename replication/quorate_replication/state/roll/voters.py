@@ -513,6 +513,13 @@ class Roll:
         """Return up to `size` registered voters whose names come after `after`, in order."""
         return self._page(self._voters.after(after), size, belongs)
 
+    def page_of_group(self, group: str, after: str, size: int) -> Page[Voter]:
+        """Like `page`, for a small group."""
+        spelling = group.encode()
+        # Hardly any other entry has these bytes, so few are decoded.
+        entries = (packed for packed in self._voters.after(after) if spelling in packed)
+        return self._page(entries, size, lambda voter: voter.group == group and is_listed(voter))
+
     def page_of(self, names: Iterable[str], size: int) -> Page[Voter]:
         """Like `page`, for the voters who have one of some sorted names."""
         entries = (self._voters.get(name) for name in names)
