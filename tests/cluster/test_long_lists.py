@@ -12,6 +12,8 @@ from quorate_office.elections import corrections, voters
 from quorate_office.mail import Mailer
 from quorate_office.paper import Poll, marking
 from quorate_office.paper.overviews import read_print_overview
+from quorate_office.results import login_ids
+from quorate_office.results.login_ids import LoginIdFinder
 from quorate_office.roll import members
 from quorate_office.roll.electorates.announced import Electorate
 from quorate_office.roll.electorates.sync_point import LogHead
@@ -180,3 +182,15 @@ def test_log_that_took_another_course_has_no_changes_to_follow(union):
     later = LogHead.read(union.client, b"", earlier)
     assert [change["weight"] for change in later.changes_since(union.client, earlier)] == [2]
     assert later.changes_since(union.client, earlier._replace(last_row=b"lost")) is None
+
+
+def test_look_alikes_are_searched_again_only_after_a_change_of_members(union):
+    def shown():
+        finder = LoginIdFinder(union.client, union.codes)
+        return finder.find([("Flo", "Flo")])
+
+    assert shown() == {}
+    with patch.object(login_ids, "typo_variants", side_effect=AssertionError("it searches again")):
+        assert shown() == {}
+    members.edit_member(union.client, union.codes, "Gus", display_name="F1o")
+    assert shown() == {"Flo": "Flo"}

@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Self
 
 from quorate_client import Client
+from quorate_common.recent import Recent
 from quorate_counting.display import isolated
 from quorate_counting.publishing.sentences import Translate
 from quorate_office.roll.credentials import CodeList, codes_in
@@ -31,10 +32,11 @@ _SAME_SHAPE = str.maketrans(
     "10АВЕКМНОРСТХаеорсухіјΑΒΕΗΙΚΜΝΟΡΤΧο",  # noqa: RUF001 - digits, Cyrillic and Greek
     "loABEKMHOPCTXaeopcyxijABEHIKMNOPTXo",
 )
+_answers = Recent[dict[str, bool]](4)
 
 
 class LoginIdFinder:
-    """Judges voters by the member list. It remembers its answers, for a register's next decision.
+    """Judges voters by the member list. Its answers are kept until that list changes.
 
     Without `codes` it lists the cluster's whole roll, and knows no removed members.
     """
@@ -42,7 +44,6 @@ class LoginIdFinder:
     def __init__(self, client: Client, codes: CodeList | None) -> None:
         self._client = client
         self.codes = codes
-        self._is_shared = dict[str, bool]()  # by login id
 
     @classmethod
     def in_folder(cls, client: Client, folder: Path) -> Self:
@@ -53,7 +54,7 @@ class LoginIdFinder:
     def find(self, voters: Collection[tuple[str, str]]) -> dict[str, str]:
         """Return what to show, by login id. Each voter is a login id with a name."""
         unchanged = {login for login, name in voters if login == name}
-        if unjudged := unchanged - self._is_shared.keys():
+        if unjudged := {login for login in unchanged if login not in self._is_shared}:
             in_list = _find_shared(unjudged, self._members)
             self._is_shared.update((login, login in in_list) for login in unjudged)
         # A roll call has the names of its time, which the member list may no longer have.
@@ -74,8 +75,20 @@ class LoginIdFinder:
         }
 
     @cached_property
+    def _directory(self) -> Directory:
+        return Directory(self._client, self.codes)
+
+    @cached_property
+    def _is_shared(self) -> dict[str, bool]:
+        """The answers so far, by login id. Each new one takes a look at every member."""
+        codes = self._directory.codes
+        head = self._directory.head
+        key = (codes.path.resolve(), codes.rows.status.revision, head.root, head.checksum)
+        return _answers.get(key, dict)
+
+    @cached_property
     def _members(self) -> list[tuple[str, str]]:
-        directory = Directory(self._client, self.codes)
+        directory = self._directory
         sql = "SELECT login, display_name FROM members WHERE +list = ?"
         rows = directory.store.query(sql, (directory.list,))
         return [(login, name) for login, name in rows]

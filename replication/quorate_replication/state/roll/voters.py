@@ -517,8 +517,9 @@ class Roll:
         """Like `page`, for a small group."""
         spelling = group.encode()
         # Hardly any other entry has these bytes, so few are decoded.
-        entries = (packed for packed in self._voters.after(after) if spelling in packed)
-        return self._page(entries, size, lambda voter: voter.group == group and is_listed(voter))
+        voters = [unpack(packed) for packed in self._voters.unordered() if spelling in packed]
+        names = [voter.name for voter in voters if voter.group == group and voter.name > after]
+        return self.page_of(sorted(names), size)
 
     def page_of(self, names: Iterable[str], size: int) -> Page[Voter]:
         """Like `page`, for the voters who have one of some sorted names."""
