@@ -209,11 +209,20 @@ class Directory:
         is_last_page = len(members) != limit and (members or not offset)
         if is_last_page:
             return Found(members, offset + len(members))
-        if text or numbers is not None or without_numbers or without_code:
+        if text or numbers is not None or without_code or (without_numbers and without_email):
             [(total,)] = self.store.query(f"SELECT count(*) {rows}", (self.list, *values))
             return Found(members, total)
         counts = self.counts(groups)  # the stored counts know the other filters
-        return Found(members, counts.without_email if without_email else counts.total)
+        total = counts.without_email if without_email else counts.total
+        return Found(members, total - self._count_among(without_numbers, counts.by_group))
+
+    def _count_among(self, numbers: Collection[int], groups: Collection[str]) -> int:
+        """Count the members of some groups who have one of these numbers."""
+        sql = f"""SELECT count(*) FROM members INDEXED BY members_number
+            WHERE number {_IN_LIST} AND group_name {_IN_LIST} AND list = ? AND voter IS NOT NULL"""
+        values = (json.dumps([*numbers]), json.dumps([*groups]), self.list)
+        [(count,)] = self.store.query(sql, values)
+        return int(count)
 
     def former(self, text: str = "", *, limit: int = -1) -> list[Letter]:
         """Return the code list's entries of removed members. `text` is as in `search`."""

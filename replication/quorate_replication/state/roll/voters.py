@@ -515,6 +515,8 @@ class Roll:
 
     def page_of_group(self, group: str, after: str, size: int) -> Page[Voter]:
         """Like `page`, for a small group."""
+        if group not in self.groups:
+            return Page([], "")
         spelling = group.encode()
         # Hardly any other entry has these bytes, so few are decoded.
         voters = [unpack(packed) for packed in self._voters.unordered() if spelling in packed]

@@ -369,6 +369,7 @@ def test_a_search_pages_and_counts(client):
     assert names("%") == names(without_email=True) == names(group="staff") == (["Zoë Bennett"], 1)
     assert names(f"{found.get('Ann').number:,}".replace(",", "-")) == (["Ann"], 1)
     assert names(groups=["members"], without_numbers=[found.get("Ann").number]) == (["Ben"], 1)
+    assert names(without_numbers=[found.get("Ann").number, 999], limit=1) == (["Ben"], 2)
     assert names("9" * 30) == ([], 0)
 
 
