@@ -48,7 +48,7 @@ def test_a_printed_code_round_trips(random: bytes) -> None:
 
 
 def test_format_2_has_the_lookup_key_of_the_specification() -> None:
-    """The example in docs/internals/authentication.md, computed with sha256sum."""
+    """The expected value was computed with sha256sum."""
     assert derive_lookup(CODE).hex() == "b16736894edf57544e9f1e0c8f648108"
 
 
