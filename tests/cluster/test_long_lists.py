@@ -5,6 +5,7 @@ from unittest.mock import Mock, patch
 from urllib.parse import urlencode
 
 import pytest
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from quorate_cli import program
 from quorate_client import Client
@@ -113,6 +114,16 @@ def test_missing_members_are_found_without_asking_about_everybody_again(union, c
     members.edit_member(union.client, union.codes, "Yara", group="guests")
     assert missing() == []
     assert {len(call.kwargs["numbers"]) for call in client.who_is_excluded.mock_calls} == {1}
+
+
+def test_voter_outside_the_signed_roll_stays_among_the_missing(union, congress):
+    vote = look_up(union.client, congress)
+    assert voters.missing_members(union.client, union.codes, vote) == []
+    public_key = Ed25519PrivateKey.generate().public_key().public_bytes_raw()
+    assert union.client.register_voter("Wim", group="North", public_key=public_key)
+    missing = voters.missing_members(union.client, union.codes, vote)
+    assert [member.login_id for member in missing] == ["Wim"]
+    assert union.client.unregister_voter("Wim")
 
 
 def test_numbers_for_printing_are_counted_again_only_after_a_change(union, congress, monkeypatch):

@@ -118,8 +118,9 @@ def missing_members(client: Client, codes: CodeList, vote: Vote) -> list[Member]
         missing = electorate.missing(None if only is None else members_of(only))
         return [member.login_id for member in missing]
 
-    # Nobody is missing once voting has ended, so a new end needs a new look at everybody.
-    scope = f"{electorate.id.hex()} {vote.ends.isoformat()} {directory.list}"
+    # Nobody is missing once voting has ended, and a restore can lose a latecomer's entry.
+    restored_us = vote.leading.restore.restore_time.ToMicroseconds()
+    scope = f"{electorate.id.hex()} {vote.ends.isoformat()} {restored_us} {directory.list}"
     members = members_of(find_with_mark(directory.store, (vote.name, "missing"), scope, find))
     return sorted(members, key=lambda member: (member.display_name.casefold(), member.login_id))
 

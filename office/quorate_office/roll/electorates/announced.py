@@ -278,14 +278,20 @@ class Electorate:
     def missing(self, only: Collection[Member] | None = None) -> list[Member]:
         """Return the members of its groups who have no entry, of all or `only` some, by name."""
         directory = Directory(self.client, self.codes)
-        numbers = None if only is None else [member.number for member in only if member.number]
+        numbers = None if only is None else [member.number for member in only]
         if self.is_meeting:
             entered = [entry.number for entry in self.entries()]
             groups = self.rules.groups
             return directory.search(groups=groups, numbers=numbers, without_numbers=entered).members
-        logins = set[str]()
-        for page in [[]] if numbers is None else in_pages(numbers):  # no numbers mean everybody
-            logins |= self.client.who_is_excluded(self.name, numbers=page)
+        # A voter outside the signed roll has the number 0, by which no node can be asked.
+        if numbers is None or 0 in numbers:
+            logins = set(self.client.who_is_excluded(self.name))
+        else:
+            logins = set[str]()
+            for page in in_pages(numbers):
+                logins |= self.client.who_is_excluded(self.name, numbers=page)
+        if only is not None:
+            logins &= {member.login_id for member in only}
         members = filter(None, map(directory.get, logins))
         return sorted(members, key=lambda member: (member.display_name.casefold(), member.login_id))
 
