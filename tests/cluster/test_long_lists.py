@@ -119,8 +119,8 @@ def test_missing_members_are_found_without_asking_about_everybody_again(union, c
 def test_voter_outside_the_signed_roll_stays_among_the_missing(union, congress):
     vote = look_up(union.client, congress)
     assert voters.missing_members(union.client, union.codes, vote) == []
-    public_key = Ed25519PrivateKey.generate().public_key().public_bytes_raw()
-    assert union.client.register_voter("Wim", group="North", public_key=public_key)
+    public_key = Ed25519PrivateKey.generate().public_key()
+    assert union.client.register_voter("Wim", group="North", key=public_key)
     missing = voters.missing_members(union.client, union.codes, vote)
     assert [member.login_id for member in missing] == ["Wim"]
     assert union.client.unregister_voter("Wim")

@@ -45,7 +45,7 @@ def make_poll(store, request):
         )
         poll = Poll(
             client,
-            SimpleNamespace(store=store, saving=nullcontext),
+            SimpleNamespace(store=store, saving=nullcontext, get_all=lambda _: {}),
             Vote.of_election(election),
             definition,
         )
