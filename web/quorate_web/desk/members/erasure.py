@@ -9,13 +9,12 @@ from starlette.responses import Response
 
 from quorate_client import Client, NotFound
 from quorate_office.committees import register
-from quorate_office.elections.voters import MAX_UNASKED_MEMBERS
 from quorate_office.erasure import Eraser, Erasure, ErasureIncomplete, ErasureRefused
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.members import RollRefused
 from quorate_web.desk.fields import FieldError
-from quorate_web.desk.long_history import reads_all
+from quorate_web.desk.long_history import reads_all, reads_all_members
 from quorate_web.desk.paging import TablePage, paginate
 from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
@@ -107,7 +106,7 @@ def _eraser(desk: DeskSite, client: Client) -> Eraser:
 def _outline_if_long(ctx: DeskContext, login: str, directory: Directory) -> Erasure | None:
     """Return the outline of erasing a member, unless the page may read the whole member list."""
     member = directory.get(login)
-    if member is None or reads_all(ctx, directory.counts().total, MAX_UNASKED_MEMBERS):
+    if member is None or reads_all_members(ctx, directory.counts().total):
         return None
     return _eraser(ctx.desk, directory.client).outline(member, directory)
 
