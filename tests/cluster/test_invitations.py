@@ -16,11 +16,13 @@ from quorate_counting.publishing.desk_facts import NO_FACTS
 from quorate_office.elections import manage
 from quorate_office.elections.uninvited import count_uninvited
 from quorate_office.folder_backup import backup_files
-from quorate_office.mail import Kind, Mailer, State, link_requests
+from quorate_office.mail import Kind, Mailer, State, link_requests, printed
 from quorate_office.mail.queue import MailQueue
 from quorate_office.mail.runs import Runs
 from quorate_office.results.desk_facts import read_desk_facts
 from quorate_office.roll import code_log
+from quorate_office.roll.accounts import set_account
+from quorate_office.roll.credentials import CodeList
 from quorate_office.store.database import Store
 from quorate_office.votes.lookup import look_up, running_votes
 from support.clubs.districts import KINDS, MEMBERS, Union
@@ -324,6 +326,38 @@ def test_mail_that_missed_a_member_with_a_lasting_code_leaves_them_uninvited(clu
     club.mail("invite", name)
     bounce(name, "Di")
     assert count_uninvited(club.client, Path(), vote) == 1
+
+
+def test_members_whom_mail_missed_are_found_again_only_after_a_change(club, name, monkeypatch):
+    def count_due(*, signs_in=False):
+        [invitation] = Mailer(Path()).batches(vote)
+        return printed.count_letters(Path(), vote, invitation, signs_in=signs_in)[1]
+
+    club.announce(name, LASTING)
+    vote = look_up(club.client, name, as_officer=True)
+    club.mail("invite", name)
+    assert count_due() == 0
+    bounce(name, "Di")
+    assert count_due() == 1
+    with monkeypatch.context() as patch:
+        patch.setattr(printed, "_find_unreached", Mock(side_effect=AssertionError))
+        assert count_due(signs_in=True) == 1
+        club.run("roll list")  # as any page may, this brings the copy of the roll up to date
+        assert count_due() == 1
+    club.run("roll edit Di --email di@elsewhere.test --codes letters.csv")
+    club.run("roll list")
+    try:
+        assert count_due() == 0
+    finally:
+        club.run("roll edit Di --email di@club.test --codes letters.csv")
+    club.run("roll list")
+    assert count_due() == 1
+    codes = CodeList(Path("letters.csv"))
+    set_account(codes, "Di", "di")
+    try:
+        assert (count_due(), count_due(signs_in=True)) == (1, 0)
+    finally:
+        set_account(codes, "Di", "")
 
 
 def test_page_leads_with_the_uninvited_and_asks_again_before_the_end(club, officer, name):

@@ -13,6 +13,7 @@ from pathlib import Path
 from types import MappingProxyType
 from typing import NamedTuple
 
+from quorate_common.recent import Recent
 from quorate_office.letters.recipients import printed_numbers
 from quorate_office.mail.annulment_mail import CANCELLATION_LETTERS
 from quorate_office.mail.enclosing import EnclosedIds, log_enclosures
@@ -32,13 +33,20 @@ _UNREACHED = """SELECT number FROM (
         WHERE batch = ? AND category IN (?, ?) AND +email = address
         UNION ALL SELECT m.* FROM json_each(?) CROSS JOIN members m ON number = value
         WHERE +email = ''
-    ) m WHERE m.voter IS NOT NULL AND NOT (? AND EXISTS (
-        SELECT 1 FROM member_accounts a WHERE a.login = m.login AND +account_key != ''))"""
+    ) WHERE voter IS NOT NULL"""
 """The roll numbers of a batch's members in two categories, whose address has not changed since.
 
 The list has the packed ones without an address.
-The last parameter leaves out those who have an account to sign in with.
 """
+_CAN_SIGN_IN = """SELECT number FROM json_each(?) CROSS JOIN members m ON number = value
+    CROSS JOIN member_accounts a ON a.login = m.login WHERE +account_key != ''"""
+_REVISIONS_OF_MEMBERS = (
+    "SELECT list, revision FROM code_lists",
+    "SELECT * FROM member_counts",
+    "SELECT count(*) FROM stale_members",
+)
+"""One of these changes with every change of a member's address, or of the roll."""
+_recent_unreached = Recent[frozenset[int]](16)
 
 
 class Printed(NamedTuple):
@@ -94,8 +102,11 @@ def count_letters(
     """
     with Store(folder, create=False) as store:
         printed = printed_numbers(store, election.name, election.identity.hex())
-        unreached = _unreached(store, invitation, signs_in=signs_in) if invitation else set[int]()
-    return len(printed), len(unreached - printed)
+        due = _unreached(store, invitation) - printed if invitation else frozenset[int]()
+        if signs_in:
+            rows = store.query(_CAN_SIGN_IN, (json.dumps(list(due)),))
+            due -= {number for (number,) in rows}
+    return len(printed), len(due)
 
 
 def count_due_letters(folder: Path, meeting: Vote, batch: Batch) -> int:
@@ -105,11 +116,20 @@ def count_due_letters(folder: Path, meeting: Vote, batch: Batch) -> int:
     """
     with Store(folder, create=False) as store:
         printed = Mailings(store, meeting.name, meeting.identity).printed(Kind(batch.kind))
-        return len(_unreached(store, batch, signs_in=False) - printed)
+        return len(_unreached(store, batch) - printed)
 
 
-def _unreached(store: Store, batch: Batch, *, signs_in: bool) -> set[int]:
+def _unreached(store: Store, batch: Batch) -> frozenset[int]:
+    """Keep the numbers until the mail or the members change, since many pages ask for them."""
+    with store.reading():
+        mails = store.query("SELECT * FROM mail_counts WHERE batch = ?", (batch.id,))
+        members = [store.query(sql) for sql in _REVISIONS_OF_MEMBERS]
+        key = (store.path.resolve(), batch.created, repr([mails, members]))
+        return _recent_unreached.get(key, lambda: _find_unreached(store, batch))
+
+
+def _find_unreached(store: Store, batch: Batch) -> frozenset[int]:
     categories = (CATEGORY_OF[State.NO_ADDRESS], CATEGORY_OF[State.REFUSED])
     packed = json.dumps(list(Packs(store).numbers(batch.id, State.NO_ADDRESS)))
-    rows = store.query(_UNREACHED, (batch.id, *categories, packed, signs_in))
-    return {number for (number,) in rows}
+    rows = store.query(_UNREACHED, (batch.id, *categories, packed))
+    return frozenset(number for (number,) in rows)
