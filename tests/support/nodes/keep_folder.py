@@ -32,6 +32,7 @@ from support.clubs.electorates import (
 )
 from support.nodes.cluster import LocalCluster, eventually
 from support.processes.former_program import FormerProgram
+from support.samples.documents import pdf
 
 VOTERS = 5
 CHOICES = ("yes", "no")
@@ -77,6 +78,8 @@ def use_office(cluster: LocalCluster, office: Path) -> dict[str, dict[str, int]]
             results |= write_in(client, office)
             results |= hold_set(client, office)
             add_remark(client)
+        if cluster.status("n1").format >= DataFormat.V10:
+            attach_document(client)
         remove_members(client, codes)  # so that they can be erased
     return results
 
@@ -110,6 +113,11 @@ def add_remark(client: Client) -> None:
         lambda: client.add_remark("chair", "Ann has declined.").outcome == ActionOutcome.DONE,
         "it is counted",
     )
+
+
+def attach_document(client: Client) -> None:
+    """Attach a file to the election "jury". Needs format 10."""
+    assert client.attach_document("jury", "rules.pdf", pdf("Rules")).outcome == ActionOutcome.DONE
 
 
 def keep(commit: str, target: Path) -> None:
