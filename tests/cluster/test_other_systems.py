@@ -193,6 +193,7 @@ def test_commands_are_split_and_quoted_as_on_windows(pc):
 
 def test_a_command_that_needs_linux_says_so_in_one_line_and_does_nothing(pc):
     before = set(pc.folder.iterdir())
+    side_files = set(pc.folder.glob("office.sqlite-*"))  # they go when the idle store closes
     inner = {
         "secret": "rotate",
         "compose": "init",
@@ -205,7 +206,7 @@ def test_a_command_that_needs_linux_says_so_in_one_line_and_does_nothing(pc):
     for command in [*INSTEAD, "backup --check"]:
         line = f"{command} {inner.get(command, '')}".replace("--check", "--check FILE")
         assert re.fullmatch(rf"error: `quorate {command}.*` needs Linux; .+\n", pc.type(line, 6))
-    assert set(pc.folder.iterdir()) == before
+    assert set(pc.folder.iterdir()) | side_files == before
     assert "Example" in pc.type("start --help")
 
 
