@@ -193,7 +193,7 @@ def test_commands_are_split_and_quoted_as_on_windows(pc):
 
 def test_a_command_that_needs_linux_says_so_in_one_line_and_does_nothing(pc):
     before = set(pc.folder.iterdir())
-    side_files = set(pc.folder.glob("office.sqlite-*"))  # they go when the idle store closes
+    side_files = set(pc.folder.glob("office.sqlite-*"))  # an earlier test's store may yet close
     inner = {
         "secret": "rotate",
         "compose": "init",
