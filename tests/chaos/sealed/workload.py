@@ -211,6 +211,8 @@ class SealedHolding:
         keys = derive_keys(secrets.token_bytes(32), election_id)
         ends_us = int((time.time() + stretch * self._rng.uniform(*OPEN_S)) * 1e6)
         async with self._connect() as client:
+            with suppress(QuorateError):  # as a desk does; the client then keeps to that node
+                await client.cluster_status()
             written = self._write(name, ends_us)
             if len(self.held) % 2 == self._with_electorate and (
                 held := await self._begin_for_members(client, written)
