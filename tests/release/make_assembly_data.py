@@ -10,6 +10,7 @@ import json
 import sys
 from datetime import UTC, datetime
 
+from release.make_board_data import at_portal, desk_with_portal
 from release.make_data import FAR_END, KEPT, define, keep
 from release.make_desk_data import type_in
 from release.make_office_data import MEMBER_LIST, cast, make_movable
@@ -135,13 +136,26 @@ def correct_show_of_hands(user: User) -> None:
     )
 
 
-def type_in_proxy_form(desk: Officer, member: str, holder: str, choices: tuple[str, str]) -> None:
-    """Save a paper form. `choices` has a choice's number, or "none", for each vote of `general`."""
-    desk.open("/meeting/request?name=general")
-    form = next(form for form in desk.page.forms if "item" in form.fields)
+def instructions_on(page: Officer, choices: tuple[str, str]) -> dict[str, str]:
+    """Return a proxy form's fields. `choices` has a choice's number, or "none", for each vote."""
+    form = next(form for form in page.page.forms if "item" in form.fields)
     votes = form.fields["item"]
-    answers = {f"{vote}q0": choice for vote, choice in zip(votes, choices, strict=True)}
+    return {f"{vote}q0": choice for vote, choice in zip(votes, choices, strict=True)}
+
+
+def type_in_proxy_form(desk: Officer, member: str, holder: str, choices: tuple[str, str]) -> None:
+    """Save a paper form for `general`, which accepts it."""
+    desk.open("/meeting/request?name=general")
+    answers = instructions_on(desk, choices)
     desk.press("Save the form", {"member": member, "holder": holder, **answers})
+
+
+def send_proxy_form(code: str, holder: str, choices: tuple[str, str]) -> None:
+    """Send a form for `general` online, where pages are in French. It waits for an officer."""
+    with at_portal("/proxy?meeting=general") as member:
+        member.press("Continuer", {"code": code})
+        answers = instructions_on(member, choices)
+        member.press("Envoyer la demande", {"holder": holder, **answers})
 
 
 def accept_proxy_forms(desk: Officer) -> None:
@@ -153,10 +167,9 @@ def accept_proxy_forms(desk: Officer) -> None:
 def begin_meeting(user: User) -> None:
     """Accept Dora's form, leave Emil's waiting, and hold the reworded vote."""
     type_in(user, "meeting create general.toml", "meeting reword general 2 'Buy a steel pontoon?'")
-    with user.desk() as desk:
+    with desk_with_portal(user) as desk:
         type_in_proxy_form(desk, "Dora", "Amir", ("0", "1"))
-        accept_proxy_forms(desk)
-        type_in_proxy_form(desk, "Emil", "Bea", ("none", "0"))
+        send_proxy_form(lasting_codes(user)["Emil"], "Bea", ("none", "0"))
     type_in(
         user,
         "meeting begin general",
