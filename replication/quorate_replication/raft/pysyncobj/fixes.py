@@ -18,6 +18,8 @@ Rule 3: a message commits only what it proved.
 Rule 4: what is committed is never contradicted; a leader that does so stops the node.
 Rule 5: a gap is filled once: from the follower's own commit index on, not again for each message
 that reveals it.
+Rule 6: the leader sends on from behind every acknowledgement, also one that it has had before.
+SyncObj ignores that, and would for ever send a snapshot to a follower that has no need of it.
 """
 
 from dataclasses import replace
@@ -139,6 +141,8 @@ class LogFixes:
             self._raft.set_next_index(peer, message.next_index)
         if not message.reset and self._raft.next_index(peer) < previous_next_index:
             self._raft.set_next_index(peer, previous_next_index)  # an acknowledgement never rewinds
+        if message.success and self._raft.next_index(peer) < message.next_index:  # rule 6
+            self._raft.set_next_index(peer, message.next_index)
 
     def connected(self, peer: str) -> None:
         """Fill gaps at once on a new connection, since messages in flight were lost."""

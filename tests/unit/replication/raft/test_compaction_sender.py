@@ -1,6 +1,6 @@
 """Snapshots on their way to followers: in chunks, within bounds, and begun again when lost.
 
-Defects 1 and 21.
+Defects 1, 21 and 24.
 """
 
 import errno
@@ -46,6 +46,21 @@ def test_a_follower_that_lacks_compacted_entries_gets_the_snapshot_in_chunks(
         got += chunk.data
         leader.receive("n3", SnapshotReply(2, chunk.index, len(got)))
     assert got == data
+
+
+def test_a_follower_that_has_the_snapshots_last_entry_gets_the_entries_after_it(
+    lone: MakeLone,
+) -> None:
+    leader = leader_with_snapshot(lone)
+    first, last = leader.log[0].index, leader.log[-1].index
+    leader.receive("n3", AppendReply(2, last + 1, success=True, reset=False))
+    # A gap makes it ask from its commit index, which lags behind what it has acknowledged.
+    leader.receive("n3", AppendReply(2, first, success=False, reset=True))
+    assert leader.sent(SnapshotChunk, "n3")
+    leader.forget()
+    leader.receive("n3", AppendReply(2, first + 1, success=True, reset=False))
+    sent = [entry.index for each in leader.sent(AppendEntries, "n3") for entry in each.entries]
+    assert sent == list(range(first + 1, last + 1))
 
 
 def test_a_follower_that_is_down_is_sent_nothing_and_does_not_block_compaction(
