@@ -66,6 +66,6 @@ async def _next_step(fault: StageFault) -> RotationStep | None:
     """Do a step as an operator does: again, if the nodes are not there yet."""
     now = dt.datetime.now(dt.UTC)
     try:
-        return await finish(asyncio.to_thread(rotate_ca, fault.cluster.cluster.path, now))
+        return await finish(asyncio.to_thread(rotate_ca, fault.cluster.cluster_folder, now))
     except NotDone:
         return None
