@@ -39,6 +39,7 @@ from quorate_record.trustees import decrypt, session
 from quorate_record.trustees.files import AllAccepted, PublicKeys
 from support.clubs.electorates import codes_of
 from support.nodes.cluster import LocalCluster, eventually
+from support.sealed.on_nodes import announce
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
@@ -285,3 +286,14 @@ def test_tellers_keep_their_links_at_a_second_desk(client, desks):
     site = "https://vote.example.org"
     invited = [secret.invite_tellers(client, each, "told", ["Tess"], site) for each in desks]
     assert invited[0] == invited[1] != []
+
+
+def test_an_election_with_several_trustees_does_not_keep_other_keys_alive(client, desks, swept):
+    a, b = desks
+    announced = announce(client, "merger", ["Uma", "Vic", "Wes"], seconds=3600)
+    assert len(announced.definition.trustees) > 1
+    setup = drafted(a, key_holder="officer")
+    announcing.make_key(client, setup, WORDS)
+    assert swept(a).count(".secret") == 1
+    assert setups.thaw(client, seen_at(b, setup), discard=True)
+    assert swept(a) == []

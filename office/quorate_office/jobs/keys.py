@@ -27,13 +27,15 @@ from quorate_office.roll.credentials import codes_in
 from quorate_office.roll.electorates.upkeep import delete_spent_secrets
 from quorate_office.sealed.election_key import ElectionKey, stored_ids
 from quorate_office.sealed.kept_passphrases import kept_ids
-from quorate_office.sealed.key_holder import is_key_spent, wanted_key
+from quorate_office.sealed.key_holder import is_key_spent
 from quorate_office.sealed.key_records import abandoned_ids
 from quorate_office.sealed.passphrase import forget_passphrases, has_passphrases
 from quorate_office.sealed.setup_folder import SetupFolder
+from quorate_office.sealed.setups import require_sealed
 from quorate_office.store.database import Store
 from quorate_office.votes.draft_files import FILE_SUFFIX
 from quorate_office.votes.lookup import as_votes
+from quorate_office.votes.vote import Vote
 
 LOOK_EVERY_S = 5
 SECRETS_EVERY_S = 600
@@ -92,7 +94,7 @@ class KeySweeper:
         sealed = [election for election in listed if election.sealed and not election.meeting]
         ours = [election for election in sealed if not self._is_foreign(election.sealed, local_ids)]
         for vote in as_votes(client, ours):
-            key_id = wanted_key(client, vote).election_id
+            key_id = _key_id(client, vote)
             self._key_ids.update((part.sealed, key_id) for part in vote.parts)
             yield key_id, is_key_spent(client, vote)
 
@@ -121,3 +123,10 @@ class KeySweeper:
             with suppress(LocalError):  # the draft's own page reports it
                 if has_passphrases(self._folder, file.name) and SetupFolder(file).own_keys():
                     forget_passphrases(self._folder, file.name)
+
+
+def _key_id(client: Client, vote: Vote) -> bytes:
+    """Return the id that a secret ballot's key has here. With trustees, there is no such key."""
+    if vote.election_set is not None:
+        return vote.election_set.terms.set_id
+    return require_sealed(client, vote.leading).definition.election_id
