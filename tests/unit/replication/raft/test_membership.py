@@ -135,7 +135,7 @@ def test_a_majority_takes_a_kept_folder_to_the_oldest_served_format(
     acknowledge(member, present)
     served = max(MIN_FORMAT, stored["version"])  # a newer format stays
     assert member.machine.state.cluster_config.format == served
-    assert written_version(member) == MIN_FORMAT
+    assert written_version(member) == served
 
 
 def written_version(member: Lone) -> int:
