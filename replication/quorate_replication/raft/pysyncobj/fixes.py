@@ -18,8 +18,8 @@ Rule 3: a message commits only what it proved.
 Rule 4: what is committed is never contradicted; a leader that does so stops the node.
 Rule 5: a gap is filled once: from the follower's own commit index on, not again for each message
 that reveals it.
-Rule 6: the leader sends on from behind every acknowledgement, also one that it has had before.
-SyncObj ignores that, and would for ever send a snapshot to a follower that has no need of it.
+Rule 6: after any acknowledgement, the leader continues with the entries that follow it. SyncObj
+ignores a repeated one, and the leader would then offer the follower a needless snapshot for ever.
 """
 
 from dataclasses import replace
