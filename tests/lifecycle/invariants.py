@@ -68,6 +68,7 @@ class Invariants:
                 self._check_record(election)
         self._check_past_minutes()
         self._check_erased_names_are_nowhere()
+        world.crashes.check()
 
     def _is_new(self, *state):
         """Return whether this installation is seen in such a state for the first time."""

@@ -44,6 +44,7 @@ def world():
     with closing(World()) as started:
         started.start(lambda _: None)
         yield started
+        started.crashes.check()
 
 
 def _at_its_level(kind):

@@ -2,6 +2,7 @@
 
 import ast
 import sys
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -10,7 +11,8 @@ from lifecycle import bylaws, model
 from lifecycle.machine import explore
 from lifecycle.mutations import MUTATIONS, mutated
 from lifecycle.script import BYLAWS, ELECTORATES, OFFLINE_VOTES, Step, found
-from lifecycle.story import play
+from lifecycle.story import Story, play
+from quorate_office.jobs.runner import Runner
 
 pytestmark = pytest.mark.long
 
@@ -322,6 +324,15 @@ def test_kinds_leave_out_skipped_steps_refused_steps_and_missed_mishaps():
     assert not story.failure, story.failure.report()
     happened = {"found", "own-words", "announce", "back_up"}
     assert story.kinds - {"shared-office"} == happened | {"languages"}, story.lines
+
+
+def test_a_background_job_that_crashes_fails_the_story():
+    with closing(Story()) as story:
+        assert not story.play([found(seed=7, mishap="none")])
+        assert Runner().start("keys", lambda _: 1 / 0).ended.wait(10)
+        failure = story.play([Step("add_member", seed=5, mishap="none")])
+    assert "keys failed" in failure.message
+    assert "ZeroDivisionError" in failure.message
 
 
 @pytest.mark.parametrize("oracle", [model, bylaws])

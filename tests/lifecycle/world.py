@@ -10,6 +10,7 @@ from pathlib import Path
 from unittest.mock import patch
 
 from lifecycle.clock import SPAN_DAYS, injected_clock
+from lifecycle.crashes import watching_log
 from lifecycle.installation import Installation, RefusedError, wait_until
 from lifecycle.interruptions import Kill, Race, awaiting_code_list, points, resume_logging
 from lifecycle.invariants import Invariants
@@ -54,6 +55,7 @@ class World(ExitStack):
         lost_keys: the names of the secret ballots whose keys were at a desk that is gone.
         is_shared: whether the office's store is replicated.
         notation: how the officer writes lists and shares at the moment.
+        crashes: the unexpected errors that the product has logged.
         provider: the organisation's sign-in provider, once it has one.
     """
 
@@ -93,6 +95,7 @@ class World(ExitStack):
         self.allowed = []
         self.notation = Notation()
         self.enter_context(points())
+        self.crashes = self.enter_context(watching_log())
         self.invariants = Invariants(self)
         self.installation = self.new_installation()
         self.installation.folder.mkdir()
