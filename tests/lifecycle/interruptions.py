@@ -13,6 +13,7 @@ Rule 5. Periodic jobs take the code list's lock at any time. A command that only
         unfinished changes to them. So a reading that the invariants check waits for that lock.
 Rule 6. In Python 3.11, all objects of a class share the lock of a `cached_property`. Two programs
         would not, so it is taken away.
+Rule 7. A process reads one workbook at a time. So no turn ends while one is read.
 """
 
 import asyncio
@@ -35,6 +36,7 @@ from unittest.mock import patch
 
 from quorate_client import Client
 from quorate_client.transport.call import Call
+from quorate_counting.formats import workbook
 from quorate_office.store.database import Store
 
 TURN_S = 60
@@ -277,10 +279,10 @@ def _transacting(transaction):
 def _in_a_transaction(function):
     """Let a function count as a transaction, in which no turn ends."""
 
-    def marked(*arguments):
+    def marked(*arguments, **options):
         token = _in_transaction.set(True)
         try:
-            return function(*arguments)
+            return function(*arguments, **options)
         finally:
             _in_transaction.reset(token)
 
@@ -369,6 +371,7 @@ def points():
         (Client, "cast_sealed_ballots", _casting(Client.cast_sealed_ballots)),
         (Store, "transaction", _transacting(Store.transaction)),
         (Store, "catch_up", _in_a_transaction(Store.catch_up)),
+        (workbook, "run_limited", _in_a_transaction(workbook.run_limited)),  # rule 7
         (Store, "scrub", _changing(Store.scrub, "scrubbing the store")),
         (smtplib.SMTP, "mail", _changing(smtplib.SMTP.mail, "a mail")),
         (fcntl, "flock", _locking(fcntl.flock)),

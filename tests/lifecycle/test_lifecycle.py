@@ -268,6 +268,7 @@ def test_a_kept_story_fails_without_its_fix_and_passes_with_it(mutation):
             Step("two_officers", seed=92425),
             Step("count", seed=36302),
         ],
+        [Step("found", seed=210888)],
     ],
     ids=[
         "a-repeated-removal-finishes-a-killed-one",
@@ -275,6 +276,7 @@ def test_a_kept_story_fails_without_its_fix_and_passes_with_it(mutation):
         "a-member-is-removed-just-after-a-new-code",
         "a-second-click-mails-a-new-code-once",
         "two-officers-at-once-replace-a-code-once",
+        "two-officers-at-once-import-a-workbook",
     ],
 )
 def test_a_kept_story_passes(steps):
