@@ -608,7 +608,12 @@ def list_excluded(state: Elections, name: str, selection: VoterSelection) -> Pag
         return Page([], "")
     if not election.box.is_sealed and not election.electorate_id:
         return Page([], "")  # it admits everybody in its groups
-    page = list_voters(state, selection)
+    if selection.is_page and election.electorate_id:
+        electorate = state.roll_of(election.electorate_id).roll
+        roll = state.roll_of(selection.electorate).roll
+        page = roll.page_outside(electorate, selection.after, selection.size)
+    else:
+        page = list_voters(state, selection)
     excluded = [voter for voter in page.records if is_excluded(state, election, voter)]
     return Page(excluded, page.next_after)
 

@@ -17,6 +17,7 @@ from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from hashlib import sha256
+from itertools import islice
 from operator import attrgetter
 from struct import Struct
 from typing import NamedTuple
@@ -522,6 +523,14 @@ class Roll:
         voters = [unpack(packed) for packed in self._voters.unordered() if spelling in packed]
         names = [voter.name for voter in voters if voter.group == group and voter.name > after]
         return self.page_of(sorted(names), size)
+
+    def page_outside(self, other: "Roll", after: str, size: int) -> Page[Voter]:
+        """Like `page`, for the voters whom `other` lacks. They are few, so few are decoded."""
+        scanned = list(islice(self._voters.keys_after(after), limits.MAX_COMPARED))
+        page = self.page_of((name for name in scanned if other.key(name) is None), size)
+        if page.next_after or len(scanned) < limits.MAX_COMPARED:
+            return page
+        return Page(page.records, scanned[-1])
 
     def page_of(self, names: Iterable[str], size: int) -> Page[Voter]:
         """Like `page`, for the voters who have one of some sorted names."""

@@ -1,6 +1,7 @@
 """Views of elections."""
 
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 
@@ -22,6 +23,7 @@ from quorate_replication import NotCommitted, Outcome
 from quorate_replication.state import limits
 from quorate_replication.state.ballot_box.simple import SimpleBox, pack_ballot_paper
 from quorate_replication.state.clock import NEVER_US
+from quorate_replication.state.roll import voters
 from support.fakes.lone_node import (
     TIMEOUT_S,
     LoneNode,
@@ -205,6 +207,27 @@ def test_voter_is_excluded_only_from_an_open_election_of_their_group_that_lacks_
     assert excluded_names() == ["new"]
     club.read(END)
     assert excluded_names() == []
+
+
+@pytest.mark.parametrize("compared", [1, 2, 3, 100])
+@pytest.mark.parametrize("size", [1, 2, 10])
+def test_pages_of_excluded_voters_have_each_once_and_decode_nobody_else(
+    compared, size, monkeypatch
+):
+    club = hidden_board()
+    latecomers = ["abe", "new", "zoe"]
+    for number, name in enumerate(latecomers):
+        club.given(register(name, "staff", key=bytes([number + 101]) * 32))
+    monkeypatch.setattr(limits, "MAX_COMPARED", compared)
+    monkeypatch.setattr(voters, "from_record", decode := Mock(wraps=voters.from_record))
+
+    pages = [list_excluded(club.state, "board", VoterSelection("", size))]
+    while after := pages[-1].next_after:
+        pages.append(list_excluded(club.state, "board", VoterSelection(after, size)))
+
+    assert [voter.name for page in pages for voter in page.records] == latecomers
+    assert max(len(page.records) for page in pages) <= size
+    assert {call.args[0].name for call in decode.mock_calls} == {*latecomers, "zed"}
 
 
 async def test_election_without_an_electorate_has_no_entry_and_excludes_nobody():
