@@ -370,6 +370,18 @@ async def test_a_vanished_folder_ends_its_node_which_starts_from_the_copy(
     assert fault.target.endswith(manner)
 
 
+# ------------------------------------------------------------------ certificates
+
+
+async def test_a_renewed_ca_replaces_the_old_one_and_the_nodes_stay_ready(tmp_path: Path) -> None:
+    async with new_stage(tmp_path) as made:
+        authority = made.cluster_folder / "ca.pem"
+        old_authority = authority.read_text()
+        (fault,) = await suffer(made, planned("renew", "CA", 0.1))
+        assert fault.target == "CA"
+        assert old_authority not in authority.read_text()
+
+
 # ------------------------------------------------------------------ the record
 
 
