@@ -173,6 +173,8 @@ BEFORE_MAIL: Mapping[str, Click] = {
     "Proxies' page": _page("/meeting/proxies?name=agm", "Revoke"),
     "Chair's page": _page("/meeting?name=agm", RARE),
     "Minutes": _page("/meeting/minutes?name=agm", RARE),
+    "Election's page": _page("/election?name=board", "Board"),
+    "Voters, a later page": _page("/election/voters?name=board&show=waiting&page=2", "Family"),
     "Mail overview": _page("/mail", "Board"),
     "Invitations' form": _page("/mail?election=board", "/mail/write"),
 }

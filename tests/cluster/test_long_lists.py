@@ -90,14 +90,38 @@ def test_short_district_of_a_large_union_is_listed_whole(officer, congress):
 def test_member_who_has_moved_lacks_a_ballot_in_an_abridged_list(union, congress):
     members.edit_member(union.client, union.codes, "Di", group="South")
     vote = look_up(union.client, congress)
-    people, is_abridged = voters.search_people(union.client, union.codes, vote, may_abridge=True)
-    assert is_abridged
-    assert [person.login_id for person in people if person.status == "missing"] == ["Di"]
+    matches = voters.search_people(union.client, union.codes, vote, may_abridge=True)
+    assert matches.is_abridged
+    assert matches.by_status()["missing"] == ["Di"]
 
     north = look_up(union.client, f"{congress} (North)")
-    people, _ = voters.search_people(union.client, union.codes, north)
+    logins = list(voters.search_people(union.client, union.codes, north).has_entry)
+    people = voters.describe_people(union.client, union.codes, north, logins)
     assert [person.email for person in people if person.login_id == "Di"] == ["di@example.org"]
     members.edit_member(union.client, union.codes, "Di", group="North")
+
+
+def test_whole_list_is_read_once_and_follows_members_entries_and_ballots(union):
+    _, north, _ = union.announce("Assembly", settings=USUAL)
+    client = Mock(wraps=union.client)
+
+    def tabs():
+        return voters.search_people(client, union.codes, look_up(union.client, north)).by_status()
+
+    assert tabs()["voted"] == []
+    union.vote(north, "Bo")
+    client.list_entries.reset_mock()
+    assert tabs()["voted"] == ["Bo"]
+    assert all(call.kwargs.get("voted_in") for call in client.list_entries.mock_calls)
+
+    members.add_member(union.client, union.codes, "Abe", group="North", email="abe@example.org")
+    assert tabs()["missing"] == ["Abe"]
+    corrections.admit(union.client, union.codes, look_up(union.client, north), "Abe")
+    assert tabs()["missing"] == []
+    assert tabs()["waiting"][0] == "Abe"
+    members.edit_member(union.client, union.codes, "Abe", display_name="Ziv")
+    assert tabs()["waiting"][-1] == "Abe"
+    members.edit_member(union.client, union.codes, "Abe", group="guests")
 
 
 def test_missing_members_are_found_without_asking_about_everybody_again(union, congress):

@@ -5,17 +5,17 @@ can change afterwards. This module joins the two, so it also finds the members w
 lacks, and the voters who have left the member list.
 """
 
-from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, replace
-from typing import Literal, NamedTuple
+from collections.abc import Hashable, Iterable, Mapping, Sequence
+from dataclasses import dataclass
 
 from quorate_client import Client
+from quorate_common.recent import Recent
 from quorate_office.elections.corrections import require_electorate
 from quorate_office.letters.recipients import Only
 from quorate_office.mail.marks import find_with_mark
 from quorate_office.mail.participation import marked_for_paper
 from quorate_office.roll.credentials import CodeList
-from quorate_office.roll.directory import Directory, Member
+from quorate_office.roll.directory import Directory, Member, members_version
 from quorate_office.roll.electorates.announced import Electorate
 from quorate_office.roll.electorates.sets import electorate_of
 from quorate_office.votes.vote import Vote
@@ -25,6 +25,7 @@ from quorate_proto.v1.roll_pb2 import Voter
 MAX_UNASKED_MEMBERS = 2000
 """The most members whom a page reads only because it was opened. They take about 0.1 s."""
 _ABRIDGED_LENGTH = 50
+_whole_lists = Recent[Mapping[str, bool]](2)
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,21 +53,32 @@ class Person:
         """Whether they vote with keys of their own, and so without a code."""
         return self.entry is not None and self.entry.group == OWN_KEYS
 
-    @property
-    def status(self) -> Literal["missing", "voted", "waiting", ""]:
-        """The tab of the voter list that shows them. Empty if officers may not see who voted."""
-        if self.entry is None:
-            return "missing"
-        if self.has_voted is None:
-            return ""
-        return "voted" if self.has_voted else "waiting"
 
+@dataclass(frozen=True, slots=True)
+class Matches:
+    """The result of a search, as login ids in the order of the list. See `describe_people`.
 
-class Matches(NamedTuple):
-    """The result of a search. If it `is_abridged`, it has only the first of very many people."""
+    Attributes:
+        has_entry: for each login id, whether the electorate has it.
+        voted: those who have voted, also on paper. None if officers may not see that.
+        is_abridged: whether it has only the first of very many people.
+    """
 
-    people: list[Person]
+    has_entry: Mapping[str, bool]
+    voted: frozenset[str] | None
     is_abridged: bool
+
+    def by_status(self) -> dict[str, list[str]]:
+        """Return those who have "voted", those still "waiting", and those who are "missing"."""
+        missing = [login for login, has_entry in self.has_entry.items() if not has_entry]
+        if self.voted is None:
+            return {"voted": [], "waiting": [], "missing": missing}
+        entered = [login for login, has_entry in self.has_entry.items() if has_entry]
+        return {
+            "voted": [login for login in entered if login in self.voted],
+            "waiting": [login for login in entered if login not in self.voted],
+            "missing": missing,
+        }
 
 
 def search_people(
@@ -81,27 +93,57 @@ def search_people(
 
     members, total = directory.search(text, groups=groups, limit=_ABRIDGED_LENGTH)
     is_abridged = may_abridge and total > MAX_UNASKED_MEMBERS
-    if total > len(members) and not is_abridged:
-        members = directory.search(text, groups=groups).members
-    people = _current_members(members)
-    if not is_abridged:
-        people |= _former_members(directory, text)
-    logins = list(people) if text or is_abridged else None
-    return Matches(_join_electorate(vote, electorate, people, members, logins), is_abridged)
+    is_everybody = not text and not is_abridged
+
+    def find() -> Mapping[str, bool]:
+        found = members
+        if total > len(members) and not is_abridged:
+            found = directory.search(text, groups=groups).members
+        former = [] if is_abridged else [letter.name for letter in directory.former(text)]
+        entries = _find_entries(electorate, found, former, is_everybody=is_everybody)
+        return {login: entry is not None for login, entry in entries.items()}
+
+    if is_everybody:  # each page and each tab of the list asks again
+        has_entry = _whole_lists.get(_version(vote, electorate, directory), find)
+    else:
+        has_entry = find()
+    voted = electorate.voted(only=None if is_everybody else list(has_entry))
+    if voted is not None:
+        voted |= _on_paper(client, vote)
+    return Matches(has_entry, voted, is_abridged)
 
 
-def find_person(client: Client, codes: CodeList, vote: Vote, login: str) -> Person | None:
-    """Return the voter or the missing member who has this login id."""
+def describe_people(
+    client: Client, codes: CodeList, vote: Vote, logins: Sequence[str]
+) -> list[Person]:
+    """Return the voters and the missing members among these login ids, in the same order."""
     electorate = require_electorate(client, codes, vote)
     directory = Directory(client, codes)
-    member = directory.get(login)
-    members = [member] if member else []
-    people = _current_members(members)
-    former_members = _former_members(directory, "")
-    if login in former_members:
-        people[login] = former_members[login]
-    matches = _join_electorate(vote, electorate, people, members, [login])
-    return matches[0] if matches else None
+    members = {login: member for login in logins if (member := directory.get(login))}
+    others = [login for login in logins if login not in members]
+    entries = _find_entries(electorate, list(members.values()), others, is_everybody=False)
+    details = {**codes.get_all(others), **members}
+    voted_online = electorate.voted(only=logins)
+    ballots_left = electorate.ballots_left(logins) or {}
+    marked = _on_paper(client, vote)
+
+    def describe(login: str) -> Person:
+        entry = entries[login]
+        listed = details.get(login)
+        entered_name = entry.display_name if entry else ""
+        on_paper = entry is not None and login in marked
+        return Person(
+            login_id=login,
+            display_name=listed.display_name if listed else entered_name or login,
+            email=listed.email if listed else "",
+            is_member=login in members,
+            entry=entry,
+            has_voted=None if voted_online is None else login in voted_online or on_paper,
+            on_paper=on_paper,
+            is_halfway=bool(ballots_left.get(login)),
+        )
+
+    return [describe(login) for login in logins if login in entries]
 
 
 def missing_members(client: Client, codes: CodeList, vote: Vote) -> list[Member]:
@@ -125,63 +167,38 @@ def missing_members(client: Client, codes: CodeList, vote: Vote) -> list[Member]
     return sorted(members, key=lambda member: (member.display_name.casefold(), member.login_id))
 
 
-def _current_members(members: Sequence[Member]) -> dict[str, Person]:
-    return {
-        member.login_id: Person(member.login_id, member.display_name, member.email, is_member=True)
-        for member in members
-    }
+def _find_entries(
+    electorate: Electorate, members: Sequence[Member], others: Sequence[str], *, is_everybody: bool
+) -> dict[str, Voter | None]:
+    """Return these people's entries by login id, without those who neither vote nor should.
 
+    With `is_everybody`, all further entries follow, such as of members who have changed groups.
+    """
+    logins = [*(member.login_id for member in members), *others]
+    listed = electorate.entries(None if is_everybody else logins)
+    entries = {entry.name: entry for entry in listed if entry.salt}
+    logins += sorted(entries.keys() - set(logins))
 
-def _former_members(directory: Directory, text: str) -> dict[str, Person]:
-    return {
-        letter.name: Person(letter.name, letter.display_name, letter.email, is_member=False)
-        for letter in directory.former(text)
-    }
-
-
-def _join_electorate(
-    vote: Vote,
-    electorate: Electorate,
-    people: dict[str, Person],
-    members: Sequence[Member],
-    logins: list[str] | None,
-) -> list[Person]:
-    """Add the entries of `logins` (None: all), and drop those who neither vote nor should."""
-    entries = {entry.name: entry for entry in electorate.entries(logins) if entry.salt}
-    people = dict(people)
-    directory = Directory(electorate.client, electorate.codes)
-    for login in sorted(entries.keys() - people.keys()):  # such as those who have changed groups
-        if member := directory.get(login):
-            people |= _current_members([member])
-        else:
-            display_name = entries[login].display_name or login
-            people[login] = Person(login, display_name, email="", is_member=False)
-
+    # A member of a set can have some ballots, and lack those of their present group.
+    if len(electorate.parts) > 1:
+        for member in electorate.missing(None if is_everybody else members):
+            entries.pop(member.login_id, None)
     rules = electorate.rules
     in_groups = {member.login_id for member in members if rules.allows_group(member.group)}
-    voted_online = electorate.voted(only=logins)
-    ballots_left = electorate.ballots_left(logins) or {}
-    marked = (
-        frozenset[str]() if vote.meeting else marked_for_paper(electorate.client, vote.standing)
-    )
-    # A member of a set can have some ballots, and lack those of their present group.
-    is_set = len(electorate.parts) > 1
-    missing = electorate.missing(None if logins is None else members) if is_set else []
-    lacks_ballot = {member.login_id for member in missing}
+    return {login: entries.get(login) for login in logins if login in entries or login in in_groups}
 
-    joined = list[Person]()
-    for login, person in people.items():
-        entry = None if login in lacks_ballot else entries.get(login)
-        if entry is None and login not in in_groups:
-            continue
-        on_paper = entry is not None and login in marked
-        has_voted = None
-        if voted_online is not None:
-            has_voted = login in voted_online or on_paper
-        is_halfway = bool(ballots_left.get(login))
-        joined.append(
-            replace(
-                person, entry=entry, has_voted=has_voted, on_paper=on_paper, is_halfway=is_halfway
-            )
-        )
-    return joined
+
+def _on_paper(client: Client, vote: Vote) -> frozenset[str]:
+    return frozenset() if vote.meeting else marked_for_paper(client, vote.standing)
+
+
+def _version(vote: Vote, electorate: Electorate, directory: Directory) -> Hashable:
+    """Return a value that changes with the electorate, the member list, or a part's state."""
+    heads = [directory.client.get_roll_head(electorate=part.id) for part in electorate.parts]
+    return (
+        vote.name,
+        tuple(part.state for part in vote.parts),
+        tuple((head.root, head.checksum) for head in heads),
+        directory.list,
+        members_version(directory.store),
+    )

@@ -22,6 +22,7 @@ from quorate_office.mail.meeting_mail import MeetingMail
 from quorate_office.mail.packs import Packs
 from quorate_office.mail.queue import Batch, Kind, State
 from quorate_office.roll.code_log import Channel, log_sent_ids
+from quorate_office.roll.directory import members_version
 from quorate_office.store.database import Store
 from quorate_office.store.locks import retrying
 from quorate_office.store.schema.mail import CATEGORY_OF
@@ -40,12 +41,6 @@ The list has the packed ones without an address.
 """
 _CAN_SIGN_IN = """SELECT number FROM json_each(?) CROSS JOIN members m ON number = value
     CROSS JOIN member_accounts a ON a.login = m.login WHERE +account_key != ''"""
-_REVISIONS_OF_MEMBERS = (
-    "SELECT list, revision FROM code_lists",
-    "SELECT * FROM member_counts",
-    "SELECT count(*) FROM stale_members",
-)
-"""One of these changes with every change of a member's address, or of the roll."""
 _recent_unreached = Recent[frozenset[int]](16)
 
 
@@ -123,8 +118,7 @@ def _unreached(store: Store, batch: Batch) -> frozenset[int]:
     """Keep the numbers until the mail or the members change, since many pages ask for them."""
     with store.reading():
         mails = store.query("SELECT * FROM mail_counts WHERE batch = ?", (batch.id,))
-        members = [store.query(sql) for sql in _REVISIONS_OF_MEMBERS]
-        key = (store.path.resolve(), batch.created, repr([mails, members]))
+        key = (members_version(store), batch.created, tuple(mails))
         return _recent_unreached.get(key, lambda: _find_unreached(store, batch))
 
 

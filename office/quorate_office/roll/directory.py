@@ -9,7 +9,7 @@ import os
 import re
 import unicodedata
 from collections import Counter
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Hashable, Iterable, Iterator
 from pathlib import Path
 from typing import Any, NamedTuple, Self
 
@@ -24,6 +24,7 @@ from quorate_office.roll.matching import LoginIds, Person
 from quorate_office.roll.roll_copy import PAGE_SIZE, CodeState, RollCopy, trait_hashes
 from quorate_office.roll.similarity import variant_searches
 from quorate_office.roll.stored_codes import ENTRY
+from quorate_office.store.database import Store
 from quorate_proto.signing.confusables import name_key
 from quorate_proto.signing.folding import UMLAUTS, fold, spell_out
 from quorate_proto.v1.roll_pb2 import GetRollHeadResponse, Voter
@@ -91,6 +92,17 @@ class Found(NamedTuple):
 
     members: list[Member]
     total: int
+
+
+def members_version(store: Store) -> Hashable:
+    """Return a value that changes with the roll, and with every member's details."""
+    queries = (
+        "SELECT list, revision FROM code_lists",
+        "SELECT * FROM member_counts",
+        "SELECT count(*) FROM stale_members",
+    )
+    with store.reading():
+        return store.path.resolve(), *(tuple(store.query(sql)) for sql in queries)
 
 
 class Directory:

@@ -15,7 +15,7 @@ from starlette.responses import Response
 from quorate_client import Client, LocalError, NotFound
 from quorate_office.elections import corrections
 from quorate_office.elections.set_voters import MemberBallot, member_ballots
-from quorate_office.elections.voters import Person, find_person, search_people
+from quorate_office.elections.voters import Person, describe_people, search_people
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.electorates.announced import Replaced
 from quorate_office.roll.latecomers import kept_ballots, second_ballots
@@ -46,7 +46,6 @@ _NEW_MEMBER_FIELDS = {
     "weight": "weight",
 }
 """The form's field for each field that a `MemberError` can name."""
-_TABS = ("voted", "waiting", "missing")
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -100,28 +99,38 @@ async def voters(ctx: DeskContext) -> Response:
     search = ctx.query("q").strip()
     status = await find_status(ctx, name)
     asks_for_list = bool(ctx.query("show") or ctx.query("page"))
-    people, is_abridged = await ctx.desk.run(
+    matches = await ctx.desk.run(
         lambda client: search_people(
             client, ctx.desk.codes(), status.vote, search, may_abridge=not asks_for_list
         )
     )
-    if ctx.query("one") and search and not is_abridged and (match := _only_match(people, search)):
-        return redirect("/election/member", name=name, member=match.login_id)
-    if "extend" not in status.allowed:  # a member who joined after the end was not forgotten
-        people = [person for person in people if person.entry]
+    logins = list(matches.has_entry)
+    if ctx.query("one") and search and not matches.is_abridged:
+        match = _only_match(await _describe(ctx, status.vote, logins), search)
+        if match:
+            return redirect("/election/member", name=name, member=match.login_id)
 
-    tabs = dict[str, list[Person]]()
-    for tab in _TABS:
-        tabs[tab] = [person for person in people if person.status == tab]
+    tabs = matches.by_status()
+    if "extend" not in status.allowed:  # a member who joined after the end was not forgotten
+        logins = [login for login in logins if matches.has_entry[login]]
+        tabs["missing"] = []
+    shown = paginate(ctx, tabs.get(ctx.query("show"), logins))
+    people = await _describe(ctx, status.vote, shown.rows)
     page = VotersPage(
         election_status=status,
-        page=paginate(ctx, tabs.get(ctx.query("show"), people)),
-        total=len(people),
+        page=TablePage(people, shown.number, shown.last, shown.total),
+        total=len(logins),
         counts={tab: len(rows) for tab, rows in tabs.items()},
-        sees_voters=any(person.has_voted is not None for person in people),
-        is_abridged=is_abridged,
+        sees_voters=bool(logins) and matches.voted is not None,
+        is_abridged=matches.is_abridged,
     )
     return ctx.render_page(page)
+
+
+async def _describe(ctx: DeskContext, vote: Vote, logins: Sequence[str]) -> list[Person]:
+    return await ctx.desk.run(
+        lambda client: describe_people(client, ctx.desk.codes(), vote, logins)
+    )
 
 
 def _only_match(people: Sequence[Person], search: str) -> Person | None:
@@ -145,13 +154,10 @@ async def _show_member(
     problem: Text | None = None,
 ) -> Response:
     status = await find_status(ctx, name)
-    person = None
-    if login:
-        person = await ctx.desk.run(
-            lambda client: find_person(client, ctx.desk.codes(), status.vote, login)
-        )
-    if person is None:
+    people = await _describe(ctx, status.vote, [login]) if login else []
+    if not people:
         raise NotFound(f"{name} has no such voter")
+    [person] = people
     ballots = list[MemberBallot]()
     if status.vote.is_set:
         ballots = await ctx.desk.run(
