@@ -21,7 +21,9 @@ from lifecycle.results import (
     check_roll_calls,
     check_same_minutes,
     check_text,
+    check_unlike_bounds,
     read_minutes,
+    without_review_details,
     words_of,
 )
 from quorate_client import VoterKey
@@ -259,6 +261,9 @@ class Invariants:
         signed = election.announced.setdefault("signed", current["result"])
         assert current["result"] == signed, f"the signed result of {election} has changed"
         first = election.announced.setdefault("json", current)
+        if election.is_deleted and "write_ins" in current:
+            check_unlike_bounds(first, current)
+            first, current = without_review_details(first), without_review_details(current)
         assert current == first, (
             f"the published result of {election} has changed from {first} to {current}"
         )
@@ -330,11 +335,13 @@ class Invariants:
         minutes = read_minutes(self._world, meeting)
         roll_calls = [vote for vote in votes if vote.is_roll_call and vote.has_result]
         check_roll_calls(self._world, meeting, roll_calls, has_names=False)
-        deleted_roll_calls = len([vote for vote in roll_calls if vote.is_deleted])
-        if deleted_roll_calls > meeting.deleted_roll_calls:
-            # A deleted roll call takes its names along, so the comparison starts afresh.
+        detailed = [vote for vote in votes if vote in roll_calls or vote.is_reviewed]
+        deleted_details = len([vote for vote in detailed if vote.is_deleted])
+        if deleted_details > meeting.deleted_details:
+            # A roll call's names and a review's exact figures go with the ballots, so the
+            # comparison starts afresh.
             meeting.minutes = minutes
-            meeting.deleted_roll_calls = deleted_roll_calls
+            meeting.deleted_details = deleted_details
         newly_erased = [erased[person_id] for person_id in erased.keys() - meeting.erased]
         for form, earlier in meeting.minutes.items():
             check_same_minutes(earlier, minutes[form], newly_erased, form)

@@ -432,7 +432,7 @@ class Meeting:
         proxies: by member, the holder of their proxy.
         minutes: by form, the words of the minutes when they were last read.
         erased: the ids of the people who had been erased by then.
-        deleted_roll_calls: the number of its roll calls that had been deleted by then.
+        deleted_details: the number of its roll calls and reviewed votes that had been deleted by then.
         minutes_readers: the members who have had its minutes by mail.
         codes: by member, what stands for their code in its electorate.
         rekeyed: the number of those codes that were replaced.
@@ -454,7 +454,7 @@ class Meeting:
     rekeyed: int = 0
     takes_paper: bool = False
     guests: list = field(default_factory=list)
-    deleted_roll_calls: int = 0
+    deleted_details: int = 0
     agenda: list = field(default_factory=list)
     instructions: dict = field(default_factory=dict)
 

@@ -9,6 +9,7 @@ import io
 import json
 import re
 from collections import Counter, defaultdict
+from copy import deepcopy
 from dataclasses import replace
 from difflib import ndiff
 
@@ -31,6 +32,10 @@ _REMARK = re.compile(r"\((?:[^()]|\([^()]*\))*\)")
 """A remark in parentheses, which may have another inside."""
 _MOVED = re.compile(r"(?:counted after the review|what the voters wrote): [^.]*\.")
 """The sentences with the write-in votes that each name has got, which are not their totals."""
+_REVIEW_DETAILS = re.compile(
+    r" (?:The review counted|They were declared|Declared|Above the limit|Duplicates)[^.]*\."
+)
+"""The sentences about a review whose figures come from the ballots."""
 _PAPERS = re.compile(r"(\d+) ballots? (?:was|were) on paper|Papers entered: (\d+)")
 _WORD = re.compile(r"\w+")
 _HIDDEN = re.compile(r"<(head|style|script)\b.*?</\1>|<[^>]+>|[\u2068\u2069]", re.DOTALL)
@@ -406,3 +411,27 @@ def _members_by_answer(vote):
         else:
             members["Did not vote"].append(member)
     return dict(members)
+
+
+def check_unlike_bounds(published, current):
+    """Check that the warning about unlike spellings outlives the ballots, as upper bounds."""
+    for question, write_ins in current["write_ins"].items():
+        exact, bounds = (
+            {row["choice"]: row["count"] for row in each.get("unlike", ())}
+            for each in (published["write_ins"][question], write_ins)
+        )
+        if write_ins.get("unlike_at_most"):
+            assert all(bounds.get(name, 0) >= votes for name, votes in exact.items()), bounds
+        else:
+            assert bounds == exact, f"the unlike votes have changed from {exact} to {bounds}"
+
+
+def without_review_details(result):
+    """Return a result's JSON without the figures about a review that only the ballots give."""
+    result = deepcopy(result)
+    for write_ins in result["write_ins"].values():
+        write_ins.pop("unlike", None)
+        write_ins.pop("unlike_at_most", None)
+    for outcome in result["outcomes"]:
+        outcome["sentence"] = _REVIEW_DETAILS.sub("", outcome["sentence"])
+    return result

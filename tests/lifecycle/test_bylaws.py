@@ -55,6 +55,16 @@ STORIES = {
         ],
         ["secret.*cumulative, with write-ins", "after the review"],
     ),
+    "the warnings about a review outlive the ballots": (
+        [
+            OWNERS,
+            *WRITE_INS,
+            Step("review_write_ins", seed=3, mishap="none"),
+            Step("confirm", seed=2, mishap="none"),
+            Step("delete", seed=1, mishap="none"),
+        ],
+        ["after the review", r"delete.*\n +vote\d+$"],
+    ),
     "write-ins are reviewed while a node is down": (
         [
             found(seed=10, setting=OFFLINE_VOTES + BYLAWS, nodes=3, mishap="none"),
