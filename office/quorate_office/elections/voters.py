@@ -14,6 +14,7 @@ from quorate_office.elections.corrections import require_electorate
 from quorate_office.letters.recipients import Only
 from quorate_office.mail.marks import find_with_mark
 from quorate_office.mail.participation import marked_for_paper
+from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member, members_version
 from quorate_office.roll.electorates.announced import Electorate
@@ -122,7 +123,7 @@ def describe_people(
     members = {login: member for login in logins if (member := directory.get(login))}
     others = [login for login in logins if login not in members]
     entries = _find_entries(electorate, list(members.values()), others, is_everybody=False)
-    details = {**codes.get_all(others), **members}
+    details: dict[str, Letter | Member] = {**codes.get_all(others), **members}
     voted_online = electorate.voted(only=logins)
     ballots_left = electorate.ballots_left(logins) or {}
     marked = _on_paper(client, vote)

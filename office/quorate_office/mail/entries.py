@@ -12,12 +12,14 @@ from typing import Any, NamedTuple
 
 from quorate_client import Client, LocalError, NotDone
 from quorate_common.messages import Message
+from quorate_common.recent import Recent
 from quorate_counting.definition import ELECTION_CODES
 from quorate_office.letters.mailing import LetterElection, reasons_for
 from quorate_office.letters.recipients import AddressBook, Only
 from quorate_office.mail.participation import logins_of
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.directory import members_version
 from quorate_office.roll.electorates.announced import Electorate
 from quorate_office.roll.electorates.sets import SetElectorate, find_electorate
 from quorate_office.roll.electorates.upkeep import replace_misdirected
@@ -39,6 +41,7 @@ _MISSING = Message(
     "not among this election's voters; `quorate election admit` adds them",
     code="letter-voter-missing",
 )
+_recent_counts = Recent[list[tuple[int, int]]](16)
 
 
 class _Version(NamedTuple):
@@ -182,7 +185,9 @@ class _ElectorateBook(AddressBook):
 
     def counts(self) -> tuple[int, int]:
         sql = f"SELECT count(*), count(nullif(email, '')) {_ENTRIES}"
-        [(total, with_email)] = self._query_entries(sql)
+        version = (self._current_mark(), *self._log_rows.values(), members_version(self.store))
+        key = (self._electorate.id, self.directory.list, version)
+        [(total, with_email)] = _recent_counts.get(key, lambda: self._query_entries(sql))
         return with_email, total - with_email
 
     def catch_up(self) -> None:
