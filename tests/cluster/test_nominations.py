@@ -9,7 +9,7 @@ from datetime import timedelta
 from functools import partial
 from io import BytesIO
 from threading import Event
-from unittest.mock import AsyncMock
+from unittest.mock import AsyncMock, patch
 
 import pytest
 from PIL import Image
@@ -324,6 +324,22 @@ def test_a_letter_has_a_code_to_type_and_the_news(called):
     assert "<svg" in letter
     code = re.search(r"<dd>([\w-]+)</dd>", letter)[1]
     assert "Accept the nomination" in Phone(called.portal).open(f"/nominate?code={code.lower()}")
+
+
+@extended
+def test_list_reads_the_members_again_only_after_a_change(own_club):
+    club = own_club
+    club.save_draft("board")
+    club.call()
+    before = club.show_list()
+    assert "Need a letter 1" in before
+    with patch.object(calls.LiveCall, "entitled", side_effect=AssertionError("it reads them all")):
+        assert club.show_list() == before
+
+    club.edit(BEN, email="")
+    assert "Need a letter 2" in club.show_list()
+    club.edit(BEN, group="guests")
+    assert "Need a letter 1" in club.show_list()
 
 
 @extended

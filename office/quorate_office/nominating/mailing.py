@@ -8,13 +8,10 @@ follows from the store, and a crash loses none.
 
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from functools import partial
-from typing import NamedTuple
 
 from quorate_common.address import is_local_url
 from quorate_office.mail.planning import first_state
 from quorate_office.mail.queue import Delivery, Kind, MailQueue, State, new_token
-from quorate_office.mail.runs import Runs
 from quorate_office.nominating.calls import LiveCall
 from quorate_office.nominating.notices import Ending, News, address_of
 from quorate_office.nominations.records import Call, short_digest
@@ -28,15 +25,6 @@ _CLOSED = "closed"
 _UNSENT = frozenset({State.WAITING, State.DEFERRED})
 
 
-class MailReport(NamedTuple):
-    """Where a call's mail stands. `invitations` and `news` are by login id."""
-
-    invitations: Mapping[str, Delivery]
-    news: Mapping[str, Delivery]
-    problem: str
-    """Why sending has paused, or ""."""
-
-
 def batch_of(queue: MailQueue, call: Call, kind: Kind) -> int | None:
     """Return the id of one of a call's batches, if it has begun."""
     batches = [batch.id for batch in queue.batches(call.mail_name) if batch.kind == kind]
@@ -48,17 +36,6 @@ def stored_deliveries(queue: MailQueue, call: Call, kind: Kind) -> dict[str, Del
     batch = batch_of(queue, call, kind)
     deliveries = [] if batch is None else queue.deliveries(batch)
     return {delivery.voter: delivery for delivery in deliveries}
-
-
-def read_report(live: LiveCall) -> MailReport:
-    """Return where a call's mail stands."""
-    queue = MailQueue(live.records.store)
-    problem_of = partial(Runs(queue.store).problem, live.call.mail_name)
-    return MailReport(
-        stored_deliveries(queue, live.call, Kind.INVITATION),
-        stored_deliveries(queue, live.call, Kind.NOTICE),
-        problem_of(Kind.INVITATION) or problem_of(Kind.NOTICE),
-    )
 
 
 def plan_invitations(live: LiveCall, portal: str, stored: Mapping[str, Delivery]) -> list[Delivery]:

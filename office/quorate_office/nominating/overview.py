@@ -8,14 +8,12 @@ from typing import NamedTuple
 from quorate_client import NotFound
 from quorate_common.messages import Message
 from quorate_counting.questions import Question
-from quorate_office.mail.queue import FAILED, PENDING, Delivery, State
 from quorate_office.nominating import declaring
 from quorate_office.nominating.ballots import Ballot
 from quorate_office.nominating.calls import LiveCall
 from quorate_office.nominating.filling import plan_slate
-from quorate_office.nominating.mailing import MailReport, read_report
-from quorate_office.nominating.notices import Ending, address_of, news_by_login
 from quorate_office.nominating.proposals import suggest_members
+from quorate_office.nominating.reach import MailCounts, Reach
 from quorate_office.nominating.several_questions import find_in_several
 from quorate_office.nominations.records import Call, Declared, Nomination, Step
 from quorate_office.roll.directory import Member
@@ -76,16 +74,6 @@ class OfficeOverview:
     is_outdated: bool
 
 
-class MailCounts(NamedTuple):
-    """How far the call has reached the members. `problem` says why sending has paused."""
-
-    sent: int
-    waiting: int
-    letters: int
-    problem: str
-    failed: int
-
-
 @dataclass(frozen=True)
 class Overview:
     """A call with its nominations.
@@ -102,7 +90,6 @@ class Overview:
     offices: Sequence[OfficeOverview]
     uncalled: Mapping[str, Question]
     mail: MailCounts
-    entitled: int
     deadline_steps: Sequence[Step]
     in_several: Mapping[str, Sequence[str]]
     is_nothing_contested: bool
@@ -127,7 +114,7 @@ def read_overview(live: LiveCall, *, has_mail: bool) -> Overview:
     steps_of = defaultdict[str, list[Step]](list)
     for step in live.records.steps(live.call):
         steps_of[step.nomination].append(step)
-    report = read_report(live)
+    reach = Reach(live, has_mail=has_mail)
     unmatched = [nomination for nomination in nominations if nomination.state == "unmatched"]
     suggestions = {
         nomination.id: suggest_members(live.directory, nomination.name)
@@ -142,7 +129,7 @@ def read_overview(live: LiveCall, *, has_mail: bool) -> Overview:
             nomination,
             member,
             suggestions.get(nomination.id, ()),
-            needs_letter=member is not None and _needs_letter(member, report, has_mail=has_mail),
+            needs_letter=member is not None and reach.needs_letter(member),
             is_listed=question is not None
             and listed_name in question.choices
             and nomination.office not in live.declared,
@@ -157,7 +144,6 @@ def read_overview(live: LiveCall, *, has_mail: bool) -> Overview:
         for index in range(len(live.call.offices))
     ]
     offices.sort(key=lambda office: positions.get(office.key, len(positions)))
-    entitled = live.entitled()
     return Overview(
         call=live.call,
         ballot=live.ballot,
@@ -168,8 +154,7 @@ def read_overview(live: LiveCall, *, has_mail: bool) -> Overview:
             for key, question in live.ballot.questions.items()
             if key in live.ballot.editable and key not in live.keys.values()
         },
-        mail=_count_mail(live, entitled, report, has_mail=has_mail),
-        entitled=len(entitled),
+        mail=reach.counts(),
         deadline_steps=steps_of[""],
         in_several=find_in_several(live, nominations),
         is_nothing_contested=declaring.is_nothing_contested(live),
@@ -208,48 +193,3 @@ def _office(
         can_take_back=declaring.can_take_back(live, index),
         is_outdated=is_outdated,
     )
-
-
-def _has_failed(member: Member, delivery: Delivery | None) -> bool:
-    return delivery is not None and delivery.address == member.email and delivery.state in FAILED
-
-
-def _needs_letter(member: Member, report: MailReport, *, has_mail: bool) -> bool:
-    if not has_mail or not address_of(member):
-        return True
-    deliveries = (report.invitations.get(member.login_id), report.news.get(member.login_id))
-    return any(_has_failed(member, delivery) for delivery in deliveries)
-
-
-def _count_mail(
-    live: LiveCall, entitled: Sequence[Member], report: MailReport, *, has_mail: bool
-) -> MailCounts:
-    waiting = sum(delivery.state in PENDING for delivery in report.news.values())
-    for member in entitled if live.is_open else Ending(live).readers():
-        delivery = report.invitations.get(member.login_id)
-        is_pending = delivery is None or delivery.state in PENDING
-        if is_pending and not _needs_letter(member, report, has_mail=has_mail):
-            waiting += 1
-    sent = sum(delivery.state == State.SENT for delivery in report.invitations.values())
-    letters = _letter_readers(live, entitled, report, has_mail=has_mail)
-    deliveries = (*report.invitations.values(), *report.news.values())
-    failed = sum(delivery.has_failed for delivery in deliveries)
-    return MailCounts(sent, waiting, len(letters), report.problem if waiting else "", failed)
-
-
-def letter_readers(live: LiveCall, *, has_mail: bool) -> list[Member]:
-    """Return the members whom mail does not reach, and who have something to read."""
-    return _letter_readers(live, live.entitled(), read_report(live), has_mail=has_mail)
-
-
-def _letter_readers(
-    live: LiveCall, entitled: Sequence[Member], report: MailReport, *, has_mail: bool
-) -> list[Member]:
-    readers = entitled if live.is_open else Ending(live).readers()
-    members = {member.login_id: member for member in readers}
-    for login in news_by_login(live) if live.editable_offices else ():
-        if member := live.directory.get(login):
-            members[login] = member
-    return [
-        member for member in members.values() if _needs_letter(member, report, has_mail=has_mail)
-    ]

@@ -19,7 +19,8 @@ from quorate_office.nominating import calls, declaring, filling
 from quorate_office.nominating.ballots import Ballot
 from quorate_office.nominating.calls import LiveCall
 from quorate_office.nominating.letters import LETTERS_PER_PAGE, render_letters
-from quorate_office.nominating.overview import Overview, letter_readers, read_overview
+from quorate_office.nominating.overview import Overview, read_overview
+from quorate_office.nominating.reach import Reach
 from quorate_office.nominations.records import Source, forget_call, read_calls
 from quorate_office.roll.directory import Directory, Member
 from quorate_web.desk.documents import document_response
@@ -321,9 +322,11 @@ async def letters(ctx: DeskContext) -> Response:
 
     def readers(live: LiveCall) -> list[Member]:
         if login := ctx.query("login"):
-            member = live.directory.get(login)
-            return [] if member is None else [member]
-        return letter_readers(live, has_mail=_has_mail(ctx))[start : start + LETTERS_PER_PAGE]
+            logins = [login]
+        else:
+            everybody = Reach(live, has_mail=_has_mail(ctx)).letter_readers()
+            logins = everybody[start : start + LETTERS_PER_PAGE]
+        return list(filter(None, map(live.directory.get, logins)))
 
     def render(live: LiveCall) -> str:
         members = readers(live)
