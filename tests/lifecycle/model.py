@@ -432,7 +432,7 @@ class Meeting:
         proxies: by member, the holder of their proxy.
         minutes: by form, the words of the minutes when they were last read.
         erased: the ids of the people who had been erased by then.
-        deleted_details: the number of its roll calls and reviewed votes that had been deleted by then.
+        deleted_details: how many roll calls and reviewed votes had been deleted by then.
         minutes_readers: the members who have had its minutes by mail.
         codes: by member, what stands for their code in its electorate.
         rekeyed: the number of those codes that were replaced.
