@@ -1,14 +1,16 @@
 """Faults of a running node's disk: it is slow, stalled or full."""
 
 import asyncio
+from contextlib import suppress
 
 from quorate_operations.chaos.run.active_fault import ActiveFault
 from quorate_operations.chaos.run.cluster.base import NodeError
 from quorate_operations.chaos.run.cluster.disks import Stall
 from quorate_operations.chaos.run.cluster.processes import ProcessCluster
-from quorate_operations.chaos.run.waiting import finish
+from quorate_operations.chaos.run.waiting import eventually, finish
 
 EXIT_DISK = 74  # a node's exit status if its disk refuses a write
+ENDING_S = 2.0  # a write that fails at the last moment ends its node only after the fault
 STALL_S = (0.05, 0.3)
 BETWEEN_STALLS_S = 0.02
 
@@ -39,13 +41,19 @@ async def full(fault: ActiveFault[ProcessCluster]) -> None:
     cluster = fault.cluster
     name = await fault.aim_at_node()
     disk = cluster.disks[name]
+
+    async def has_ended() -> bool:
+        return not cluster.running(name)
+
     try:
         await finish(asyncio.to_thread(disk.fill))
         await fault.hold()
-        if not cluster.running(name):
-            if await cluster.processes[name].wait() != EXIT_DISK:
-                raise NodeError(cluster.describe_exit(name))
-            fault.target += ", which ended"
     finally:
         disk.make_room()
+    with suppress(TimeoutError):  # it had nothing to write
+        await eventually(has_ended, "the node ends", ENDING_S)
+    if not cluster.running(name):
+        if await cluster.processes[name].wait() != EXIT_DISK:
+            raise NodeError(cluster.describe_exit(name))
+        fault.target += ", which ended"
     await cluster.start_ended([name])
