@@ -224,12 +224,6 @@ class MailQueue:
         query = f"{_SELECT} WHERE batch = ? AND category = ? ORDER BY attempts, changed, rowid"
         return parse_deliveries(self.store.query(query, (batch, _CATEGORY_NUMBERS["pending"])))
 
-    def pending_voters(self, batch: int) -> list[str]:
-        """Return the login ids of a batch's pending mails."""
-        query = "SELECT voter FROM mail_deliveries WHERE batch = ? AND category = ?"
-        rows = self.store.query(query, (batch, _CATEGORY_NUMBERS["pending"]))
-        return [voter for (voter,) in rows]
-
     def voters(self, batch: int) -> list[str]:
         """Return the login ids in a batch."""
         query = "SELECT voter FROM mail_deliveries WHERE batch = ?"

@@ -4,7 +4,7 @@ A call's *readers* are those who may nominate, or once it is over those who must
 Finding them reads the whole member list, so they are kept until something changes them.
 """
 
-from collections.abc import Mapping
+from collections.abc import Collection
 from functools import cached_property, partial
 from typing import NamedTuple
 
@@ -29,10 +29,12 @@ class MailCounts(NamedTuple):
 
 
 class _Readers(NamedTuple):
-    addresses: Mapping[str, str]
-    """By login id, in the order of their names."""
+    """A call's readers by login id. `logins` has them in the order of their names."""
+
+    logins: Collection[str]
+    unaddressed: frozenset[str]
     unplanned: frozenset[str]
-    """The login ids that have no delivery yet."""
+    """Those with an address who have no delivery yet."""
 
 
 _recent_readers = Recent[_Readers](4)
@@ -53,34 +55,40 @@ class Reach:
 
     def needs_letter(self, member: Member) -> bool:
         """Return whether mail does not reach a member."""
-        return self._is_unreached(member.login_id, address_of(member))
-
-    def _is_unreached(self, login: str, address: str) -> bool:
-        return not self._has_mail or not address or (login, address) in self._missed
+        address = address_of(member)
+        return not self._has_mail or not address or (member.login_id, address) in self._missed
 
     def letter_readers(self) -> list[str]:
         """Return the login ids of those who need a letter, and have something to read."""
+        unreached = self._find_unreached()
+        readers = self._readers.logins
+        in_order = [login for login in readers if login in unreached]
+        return in_order + sorted(login for login in unreached if login not in readers)
+
+    def _find_unreached(self) -> set[str]:
+        """Like `letter_readers`, in no order. Only the few doubtful members are looked up."""
         live = self._live
-        addresses = dict(self._readers.addresses)
-        for login in news_by_login(live) if live.editable_offices else ():
-            if member := live.directory.get(login):
-                addresses[login] = address_of(member)
-        return [login for login, address in addresses.items() if self._is_unreached(login, address)]
+        readers = self._readers
+        doubtful = {login for login, _ in self._missed if login in readers.logins}
+        if live.editable_offices:
+            doubtful.update(news_by_login(live))
+        members = filter(None, map(live.directory.get, doubtful))
+        unreached = {member.login_id for member in members if self.needs_letter(member)}
+        return unreached.union(readers.unaddressed if self._has_mail else readers.logins)
 
     def counts(self) -> MailCounts:
         """Count the mails and the letters."""
-        readers = self._readers
-        letters = self.letter_readers()
-        pending = readers.addresses.keys() & self._queue.pending_voters(self._batch)
-        unsent = (pending | readers.unplanned).difference(letters)
-        waiting = len(unsent) + sum(delivery.state in PENDING for delivery in self._news)
+        invitations = self._queue.counts(self._batch)
+        waiting = sum(delivery.state in PENDING for delivery in self._news)
+        if self._has_mail:
+            waiting += len(self._readers.unplanned) + sum(invitations[state] for state in PENDING)
         problem_of = partial(Runs(self._queue.store).problem, self._live.call.mail_name)
         problem = problem_of(Kind.INVITATION) or problem_of(Kind.NOTICE)
         return MailCounts(
-            readers=len(readers.addresses),
-            sent=self._queue.counts(self._batch)[State.SENT],
+            readers=len(self._readers.logins),
+            sent=invitations[State.SENT],
             waiting=waiting,
-            letters=len(letters),
+            letters=len(self._find_unreached()),
             problem=problem if waiting else "",
             failed=len(self._failed),
         )
@@ -92,10 +100,12 @@ class Reach:
 
         def find() -> _Readers:
             members = live.entitled() if live.is_open else ending.readers()
-            addresses = {member.login_id: address_of(member) for member in members}
-            return _Readers(
-                addresses, frozenset(addresses.keys() - self._queue.voters(self._batch))
+            logins = dict.fromkeys(member.login_id for member in members)
+            unaddressed = frozenset(member.login_id for member in members if not address_of(member))
+            unplanned = frozenset(
+                logins.keys() - unaddressed - set(self._queue.voters(self._batch))
             )
+            return _Readers(logins, unaddressed, unplanned)
 
         ballot = live.ballot
         voters = (ballot.groups, ballot.question_groups, ballot.named, ballot.is_settled)
