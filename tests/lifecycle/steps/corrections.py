@@ -40,7 +40,10 @@ def replace_code(world, choose):
     world.log(f"for {person} in {occasion}")
     allowed = occasion.allows_new_code(person)
     # Where the desk cannot see that this code has voted, it goes on to replace the others.
-    officer = world.officer if allowed or not occasion.is_sealed else CommandLine(world)
+    is_hidden = not allowed and occasion.is_sealed
+    # The desk offers no new code to a member who votes on paper, and so needs none.
+    is_on_paper = occasion is not club.meeting and person in occasion.marks
+    officer = CommandLine(world) if is_hidden or is_on_paper else world.officer
     if world.attempt(officer.replace_code, occasion, person, allowed=allowed):
         if officer.replaces_every_code(occasion):
             club.replace_unused_codes(person)
