@@ -98,7 +98,8 @@ def search_people(
 
     def find() -> Mapping[str, bool]:
         found = members
-        if total > len(members) and not is_abridged:
+        # What is kept must be read after its version, so `members` will not do for that.
+        if is_everybody or (total > len(members) and not is_abridged):
             found = directory.search(text, groups=groups).members
         former = [] if is_abridged else [letter.name for letter in directory.former(text)]
         entries = _find_entries(electorate, found, former, is_everybody=is_everybody)
