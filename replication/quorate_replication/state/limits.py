@@ -123,8 +123,6 @@ MAX_PAGE_BYTES = 63 << 10
 """One page of a list, which stays within 64 KiB with its frame."""
 MAX_SCANNED = 1001
 """Records that are scanned for one page of a list."""
-MAX_COMPARED = 5000
-"""Names that are looked up in an electorate for one page. That takes as long as `MAX_SCANNED`."""
 
 MAX_MEMBERS = 15
 """Nodes whose readings make the cluster clock."""

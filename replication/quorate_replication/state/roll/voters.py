@@ -526,9 +526,9 @@ class Roll:
 
     def page_outside(self, other: "Roll", after: str, size: int) -> Page[Voter]:
         """Like `page`, for the voters whom `other` lacks. They are few, so few are decoded."""
-        scanned = list(islice(self._voters.keys_after(after), limits.MAX_COMPARED))
+        scanned = list(islice(self._voters.keys_after(after), limits.MAX_SCANNED))
         page = self.page_of((name for name in scanned if other.key(name) is None), size)
-        if page.next_after or len(scanned) < limits.MAX_COMPARED:
+        if page.next_after or len(scanned) < limits.MAX_SCANNED:
             return page
         return Page(page.records, scanned[-1])
 

@@ -218,7 +218,7 @@ def test_pages_of_excluded_voters_have_each_once_and_decode_nobody_else(
     latecomers = ["abe", "new", "zoe"]
     for number, name in enumerate(latecomers):
         club.given(register(name, "staff", key=bytes([number + 101]) * 32))
-    monkeypatch.setattr(limits, "MAX_COMPARED", compared)
+    monkeypatch.setattr(limits, "MAX_SCANNED", compared)
     monkeypatch.setattr(voters, "from_record", decode := Mock(wraps=voters.from_record))
 
     pages = [list_excluded(club.state, "board", VoterSelection("", size))]
