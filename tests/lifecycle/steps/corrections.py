@@ -41,7 +41,7 @@ def replace_code(world, choose):
     allowed = occasion.allows_new_code(person)
     # Where the desk cannot see that this code has voted, it goes on to replace the others.
     is_hidden = not allowed and occasion.is_sealed
-    # The desk offers no new code to a member who votes on paper, and so needs none.
+    # A member who votes on paper needs no code, so the desk offers no new one.
     is_on_paper = occasion is not club.meeting and person in occasion.marks
     officer = CommandLine(world) if is_hidden or is_on_paper else world.officer
     if world.attempt(officer.replace_code, occasion, person, allowed=allowed):
