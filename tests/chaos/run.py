@@ -148,7 +148,7 @@ def _workload(options: Options, stage: Stage, rng: random.Random) -> FullWorkloa
         lambda: stage.profile,
         rng,
         LIGHT if options.light else FULL,
-        officers=options.broken not in LOSING_WRITES,  # their tasks raise when steps are lost
+        officers=options.broken not in LOSING_WRITES,  # or they wait for ever after a lost step
         sealed=sealed,
         sealed_timeout_s=HOPELESS_S if is_hopeless else SEALED_TIMEOUT_S,
     )

@@ -2,7 +2,8 @@
 
 import asyncio
 import random
-from collections.abc import Callable, Sequence
+import traceback
+from collections.abc import Awaitable, Callable, Sequence
 from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -30,6 +31,7 @@ from quorate_operations.chaos.run.workload.load import (
     Size,
     Workload,
 )
+from quorate_operations.chaos.run.workload.recorder import Recorder
 from support.clubs.store_desks import Desks, StoreCall, StoreFinal
 
 POLL_S = 0.3  # between two looks at the members
@@ -39,6 +41,19 @@ SEALED_TIMEOUT_S = 150.0  # nodes wait a minute for one that has gone
 FULL = Size(voters=1000)
 LIGHT = Size(voters=120, more_voters_per_s=2.0, casters=6, pause_s=0.2, readers_pause_s=0.4)
 """Every kind of call at an eighth of the rate, for a machine that has other work."""
+
+
+async def record_failure(caller: Awaitable[None], recorder: Recorder) -> None:
+    """Run a caller, and record the error that ends it as an unexpected answer.
+
+    Each step of a caller relies on the answers before, so a broken promise can make it raise
+    anything. The run must still be judged: only its report shows what went wrong first.
+    """
+    try:
+        await caller
+    except Exception:  # noqa: BLE001 - it fails the run, with its traceback
+        failure = traceback.format_exc(chain=False)
+        recorder.unexpected.append(f"a caller gave up at {recorder.now():.1f} s: {failure}")
 
 
 class FullWorkload(Workload):
@@ -90,21 +105,25 @@ class FullWorkload(Workload):
         officer = await self.connect()
         desks = Desks(RealStore(officer, self.recorder, stopping), self._rng)
         self.store_calls = desks.calls
-        tasks.create_task(desks.work())
+        callers = [desks.work()]
         if self._has_officers:
             importer = Importer(self.recorder, self._roll, self._rng)
             holding = Holding(self.recorder, self._roll, self._rng)
-            tasks.create_task(self.meeting.keep_voting(officer, stopping))
-            tasks.create_task(importer.keep_importing(officer, stopping))
-            tasks.create_task(holding.keep_holding(officer, stopping))
-            tasks.create_task(self.leavers.keep_leaving(officer, stopping))
-            tasks.create_task(self.rekeying.keep_racing(officer, stopping))
-            tasks.create_task(self.board.keep_deciding(officer, stopping))
-            tasks.create_task(self.districts.keep_electing(officer, stopping))
-            tasks.create_task(self.documents.keep_attaching(officer, stopping))
-            tasks.create_task(self._paper.keep_racing(officer, stopping))
+            callers += [
+                self.meeting.keep_voting(officer, stopping),
+                importer.keep_importing(officer, stopping),
+                holding.keep_holding(officer, stopping),
+                self.leavers.keep_leaving(officer, stopping),
+                self.rekeying.keep_racing(officer, stopping),
+                self.board.keep_deciding(officer, stopping),
+                self.districts.keep_electing(officer, stopping),
+                self.documents.keep_attaching(officer, stopping),
+                self._paper.keep_racing(officer, stopping),
+            ]
         if self._has_sealed:
-            tasks.create_task(self._sealed.keep_holding(stopping))
+            callers.append(self._sealed.keep_holding(stopping))
+        for caller in callers:
+            tasks.create_task(record_failure(caller, self.recorder))
 
     async def keep_reading_all_nodes(self) -> None:
         """Have a reader at each current member."""
