@@ -30,12 +30,14 @@ class Board:
     def __init__(self, recorder: Recorder, rng: random.Random) -> None:
         self._recorder = recorder
         self._rng = rng
+        self._made = 0  # an outage can leave a draft behind, whose name is then taken
         self.decisions = 0
 
     async def keep_deciding(self, client: LoadClient, stopping: asyncio.Event) -> None:
         """Go on until it is time to stop."""
         while await sleep_unless(stopping, self._rng.uniform(0, PAUSE_S)):
-            name = f"decision-{self.decisions:04}"
+            self._made += 1
+            name = f"decision-{self._made:04}"
             entries = await self._announce(client, name)
             if entries is not None:
                 await self._decide(client, name, entries)
