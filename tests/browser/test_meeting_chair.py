@@ -264,3 +264,21 @@ def test_items_without_a_vote_have_the_same_numbers_everywhere(chair, server):
     chair.click("Delete the item")
     assert "Opening" not in meeting("show", "agm")
     meeting("audit", "agm")
+
+
+@pytest.mark.extended
+def test_a_page_that_has_moved_on_does_not_reload_while_the_chair_follows_a_link(chair):
+    page = chair.begin(MOTION)
+    chair.open_vote()
+    held = []
+    page.route("**/roll", lambda route: held.append(route))  # noqa: PLW0108 - it gets attributes
+    page.evaluate("document.querySelector('a[href=\"/roll\"]').click()")
+    meeting("close", "agm", "--yes")
+
+    for _ in range(3):  # the first may have been answered before the close
+        with page.expect_event("requestfinished") as finished:
+            pass
+        assert not finished.value.is_navigation_request()
+    with page.expect_event("load"):
+        held.pop().continue_()
+    assert page.url.endswith("/roll")

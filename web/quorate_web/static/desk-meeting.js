@@ -10,7 +10,7 @@ document.addEventListener("click", (event) => {
   if (event.detail > 1 && event.target.closest("button")) event.preventDefault();
 });
 
-// A reload during an action would cancel its request, and hide a refusal.
+// A chair may use an iPad, where Safari has no `beforeunload` to pause the refresh.
 document.addEventListener("submit", pause);
 
 // A window of its own can be dragged to the projector.

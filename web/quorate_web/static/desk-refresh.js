@@ -71,4 +71,7 @@ async function refresh() {
   schedule();
 }
 
+// A reload would cancel the link or the form by which the officer is leaving, and hide a refusal.
+addEventListener("beforeunload", pause);
+addEventListener("pageshow", () => (pausedUntil = 0));
 schedule();
