@@ -57,7 +57,7 @@ class AtDesk(Secretary):
         self._sent = set()  # the decisions whose short form has sent their invitations
 
     def _show(self, response):
-        super()._show(response)
+        response = super()._show(response)
         if response.headers["Content-Type"].startswith("text/html"):
             self.page = Browser(self._browser).show(response)
             self._on_page(self.page)

@@ -5,11 +5,8 @@ from lifecycle.crossing.downloads import check_download
 from lifecycle.installation import RefusedError
 from lifecycle.results import words_of
 
-_FORWARDING = {
-    "/sealed": {"/sealed", "/secret", "/districts"},
-    "/announcing": {"/announcing", "/election", "/mail"},
-}
-"""The paths that lead on: to the page for a draft's kind, or to the one after a finished job."""
+_FORWARDING = {"/sealed": {"/sealed", "/secret", "/districts"}}
+"""The paths that lead on to the page for a draft's kind."""
 
 
 class LinkChecker:
