@@ -38,6 +38,9 @@ from support.samples.documents import pdf
 TIMEOUT_S = 600
 LOADS = 2
 """A page's figure is the least of this many loads, since the node's own work falls into some."""
+IDLE_SAMPLE_S = 0.2
+IDLE_SHARE = 0.1
+"""The process counts as idle if it takes less than this share of a core."""
 FAMILIES = ("Young", "Zane", "Zeller", "Zhang", "Zoric", "Zuber", "Zweig")
 """The further members sort after the crossing's, whose checks read only a list's first page."""
 
@@ -93,6 +96,7 @@ class LargeYear(Year):
         """Time a page of the desk and those that it links to, once in each stage of the vote."""
         if not self._times_pages or page.browser.client is not self.world.installation.browser:
             return
+        _wait_until_idle()
         stage = self.subject.stage if self.subject else "before"
         with self._costs.excluded():
             for link in (Link("", page.address), *page.links):
@@ -100,6 +104,15 @@ class LargeYear(Year):
                 is_page = page.browser.serves(link.address) and not link.is_download
                 if is_page and name not in self._costs and not link.path.startswith("/help"):
                     self._costs[name] = min(_load_s(page, link) for _ in range(LOADS))
+
+
+def _wait_until_idle() -> None:
+    """Wait for background jobs, so that their CPU time counts for the step, and not a page."""
+    while True:
+        began_s = time.process_time()
+        time.sleep(IDLE_SAMPLE_S)
+        if time.process_time() - began_s < IDLE_SHARE * IDLE_SAMPLE_S:
+            return
 
 
 def _load_s(page: Page, link: Link) -> float:
